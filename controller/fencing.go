@@ -111,15 +111,3 @@ func (v View) PreferLeaders() (records []record.Record) {
 	}
 	return records
 }
-
-// replicationFactor returns the value of a replication factor setting for new topics. In a cluster,
-// an unset setting defaults to the number of brokers, up to 3. That number is the larger of the
-// registered brokers and expected, the number that the caller expects to register.
-func (v View) replicationFactor(setting string, expected int) int16 {
-	layers := v.Layers()
-	if _, source, _ := layers.BrokerValue(setting); source != config.FromDefault ||
-		!layers.Clustered() {
-		return int16(v.setting(setting))
-	}
-	return int16(min(3, max(1, expected, v.Image.BrokerCount())))
-}

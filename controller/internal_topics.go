@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // OffsetsTopicRequest returns the request that creates __consumer_offsets from the node's
@@ -25,8 +26,7 @@ func OffsetsTopicRequest(v View) *kmsg.CreateTopicsRequest {
 // offsetsTopic describes __consumer_offsets. Its batches keep the coordinator's compression.
 func offsetsTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().GroupSettings().Offsets
-	return internalTopic(kafka.ConsumerOffsetsTopic, settings.TopicPartitions,
-		v.coordinatorReplicas(config.OffsetsTopicReplicationFactor),
+	return v.internalTopic(kafka.ConsumerOffsetsTopic, settings.TopicPartitions,
 		setting{config.CleanupPolicy, config.CleanupCompact},
 		setting{config.CompressionType, config.CompressionProducer},
 		setting{config.SegmentBytes, strconv.Itoa(settings.TopicSegmentBytes)})
@@ -41,8 +41,7 @@ func TransactionTopicRequest(v View) *kmsg.CreateTopicsRequest {
 
 func transactionTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().TransactionSettings()
-	return internalTopic(kafka.TransactionStateTopic, settings.TopicPartitions,
-		v.coordinatorReplicas(config.TransactionTopicReplicas),
+	return v.internalTopic(kafka.TransactionStateTopic, settings.TopicPartitions,
 		setting{config.CleanupPolicy, config.CleanupCompact},
 		setting{config.CompressionType, config.CompressionNone},
 		setting{config.MinInsyncReplicas, strconv.Itoa(int(settings.TopicMinISR))},
@@ -59,8 +58,7 @@ func ShareStateTopicRequest(v View) *kmsg.CreateTopicsRequest {
 
 func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().ShareSettings()
-	return internalTopic(kafka.ShareGroupStateTopic, settings.TopicPartitions,
-		v.coordinatorReplicas(config.ShareTopicReplicas),
+	return v.internalTopic(kafka.ShareGroupStateTopic, settings.TopicPartitions,
 		setting{config.CleanupPolicy, config.CleanupDelete},
 		setting{config.CompressionType, config.CompressionProducer},
 		setting{config.MinInsyncReplicas, strconv.Itoa(int(settings.TopicMinISR))},
@@ -70,21 +68,21 @@ func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
-// coordinatorReplicas returns the replication factor of a coordinator's topic. The first client may
-// trigger the topic's creation before all nodes have registered. Counting only the registered
-// brokers would then leave the topic with too few replicas permanently, so the configured voters
-// count as brokers too. Creation fails, and clients retry, until enough nodes have registered.
-func (v View) coordinatorReplicas(setting string) int16 {
-	return v.replicationFactor(setting, v.Layers().StaticVoterCount())
-}
-
 // setting is a configuration override of a new topic.
 type setting struct{ name, value string }
 
-func internalTopic(name string, partitions int32, replicas int16,
+// internalTopic describes a coordinator's topic. The first client may trigger its creation before
+// all nodes have registered, so the static voters count as brokers too. Creation then fails, and
+// clients retry, until enough nodes have registered.
+func (v View) internalTopic(name string, partitions int32,
 	settings ...setting) kmsg.CreateTopicsRequestTopic {
 	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, replicas
+	topic.Topic = name
+	topic.NumPartitions = partitions
+	topic.ReplicationFactor = v.replicationFactor(factorSetting(name), v.Layers().StaticVoterCount())
+	if v.followsCluster(factorSetting(name)) {
+		healingconfig.MarkDerived(&topic)
+	}
 	for _, s := range settings {
 		one := kmsg.NewCreateTopicsRequestTopicConfig()
 		one.Name, one.Value = s.name, &s.value

@@ -43,7 +43,8 @@ const importOrder = `
 	core/order < internal/placement;
 	internal/placement, internal/protocol/wiretag < internal/protocol/healing
 		< internal/protocol/healing/ledger, internal/admin, jepsen/live;
-	core/kafka < internal/protocol/healing/healingconfig < core/metadata/config, jepsen/live;
+	core/kafka, internal/protocol/wiretag < internal/protocol/healing/healingconfig
+		< core/metadata/config, internal/client/gateway, jepsen/live;
 	core/metadata/image < internal/protocol/healing/ledger < controller;
 
 	# Real I/O implements core/env. Neither netio nor diskio imports the other or the broker.

@@ -76,9 +76,7 @@ func (w *HealthWait) check(ctx context.Context) (*Health, []Problem) {
 		return nil, []Problem{{Summary: "cannot fetch cluster metadata", Cause: err}}
 	}
 	h.Probe(ctx, client, w.RequestTimeout)
-	if len(h.UnderReplicated) > 0 {
-		h.ProbeHealing(ctx, client, w.RequestTimeout)
-	}
+	h.ProbeHealing(ctx, client, w.RequestTimeout)
 	if problems := append(h.Problems(), h.Recovering(w.Nodes...)...); len(problems) > 0 {
 		return h, problems
 	}
@@ -98,6 +96,10 @@ func (h *Health) Recovering(expected ...int32) (all []Problem) {
 	if n := len(h.UnderReplicated); n > 0 {
 		all = append(all, problemf("%s: %s", units.Plural(int64(n), "under-replicated partition"),
 			Abbreviate(h.UnderReplicated)))
+	}
+	if h.Healing != nil && h.Healing.GrowingCount > 0 {
+		all = append(all, problemf("self-healing is adding replicas to %s",
+			units.Plural(int64(h.Healing.GrowingCount), "partition")))
 	}
 	for _, id := range h.BrokerIDs() {
 		if pending := h.Brokers[id].pending; len(pending) > 0 {

@@ -82,6 +82,8 @@ type Partition struct {
 	// to get it back.
 	Claims   Claims
 	Returned []kafka.BrokerID
+	// ReplicasMin is like Options.ReplicasMin, for this partition.
+	ReplicasMin int
 	// Bytes is the size of one replica on local disks.
 	Bytes   int64
 	Freedom Freedom

@@ -13,11 +13,13 @@ func (p *planner) restoreReplication() {
 		}
 	}
 	for part := range p.largestFirst() {
-		for range min(p.ReplicasMin, len(p.brokers)) - len(part.now) {
+		for range min(p.replicasMin(part), len(p.brokers)) - len(part.now) {
 			p.replace(part, nil)
 		}
 	}
 }
+
+func (p *planner) replicasMin(part *partition) int { return max(p.ReplicasMin, part.ReplicasMin) }
 
 // replace moves a lost replica if a broker can take it. If lost is nil, it adds a replica.
 func (p *planner) replace(part *partition, lost *broker) {
@@ -44,7 +46,7 @@ func (part *partition) isLost(b *broker) bool {
 // replicationObstacle returns why a partition still lacks a replica, if it does.
 func (p *planner) replicationObstacle(part *partition) (Cause, bool) {
 	hasLost := slices.ContainsFunc(part.now, func(r replica) bool { return part.isLost(r.broker) })
-	if !hasLost && len(part.now) >= p.ReplicasMin {
+	if !hasLost && len(part.now) >= p.replicasMin(part) {
 		return 0, false
 	}
 	if slices.ContainsFunc(p.open, func(b *broker) bool { return b.accepts(part) }) {

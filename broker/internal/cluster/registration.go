@@ -145,7 +145,7 @@ func (m *Manager) withTiering(features []record.Feature) []record.Feature {
 
 // withHealing adds the features that describe this node to the healer.
 func (m *Manager) withHealing(features []record.Feature) []record.Feature {
-	features = append(features, record.Feature{Name: healing.Feature, Max: 1})
+	features = append(features, record.Feature{Name: healing.Feature, Max: healing.GrowthLevel})
 	mode, _ := m.Static.Get(healingconfig.Mode)
 	if mode == healingconfig.Off || mode == healingconfig.Plan {
 		features = append(features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})

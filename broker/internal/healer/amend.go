@@ -20,6 +20,9 @@ import (
 func Amend(img *image.Image, request kmsg.Request, response kmsg.Response,
 	records []record.Record) []record.Record {
 	a := amendment{marks: marks{image: img}}
+	for _, entry := range records { // first, because a restore replaces a topic under its ID
+		a.follow(entry)
+	}
 	switch q := request.(type) {
 	case *kmsg.AlterPartitionAssignmentsRequest:
 		a.reassignments(q, response.(*kmsg.AlterPartitionAssignmentsResponse))
@@ -29,15 +32,13 @@ func Amend(img *image.Image, request kmsg.Request, response kmsg.Response,
 			manual[q.Topics[i].Topic] = len(q.Topics[i].ReplicaAssignment) > 0
 		}
 		a.pinCreated(manual, records)
+		a.recordFactors(q, records)
 	case *kmsg.CreatePartitionsRequest:
 		manual := map[string]bool{}
 		for i := range q.Topics {
 			manual[q.Topics[i].Topic] = len(q.Topics[i].Assignment) > 0
 		}
 		a.pinCreated(manual, records)
-	}
-	for _, entry := range records {
-		a.follow(entry)
 	}
 	return slices.Concat(records, a.added, a.marks.records(), a.debts.records(img))
 }
@@ -54,6 +55,9 @@ func (a *amendment) follow(entry record.Record) {
 	switch r := entry.(type) {
 	case *record.RemoveTopicRecord:
 		a.clear(r.TopicID)
+		if ledger.FactorOf(a.image, r.TopicID) != ledger.Unrecorded {
+			a.added = append(a.added, ledger.Unrecorded.Put(r.TopicID))
+		}
 	case *record.BrokerRegistrationChangeRecord:
 		if r.Fenced == record.Clear {
 			a.endAbsence(ledger.Place{Broker: r.BrokerID})
@@ -128,6 +132,7 @@ func (a *amendment) reassignments(q *kmsg.AlterPartitionAssignmentsRequest,
 			a.debts.endDebt(id)
 			if planned {
 				a.noteAdditions(id, p.Replicas)
+				a.noteShrinking(id, p.Replicas)
 			}
 		}
 	}

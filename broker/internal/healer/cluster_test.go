@@ -89,7 +89,7 @@ func newCluster(t testing.TB, racks string, assignments ...ids) *cluster {
 func registration(id kafka.BrokerID, rack string) *record.RegisterBrokerRecord {
 	return &record.RegisterBrokerRecord{BrokerID: id, Rack: &rack,
 		LogDirs:  []record.UUID{dirOf(id, 0)},
-		Features: []record.Feature{{Name: healing.Feature, Max: 1}}}
+		Features: []record.Feature{{Name: healing.Feature, Max: healing.GrowthLevel}}}
 }
 
 func (c *cluster) view() controller.View {

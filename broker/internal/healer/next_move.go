@@ -13,7 +13,7 @@ import (
 )
 
 // nextMove returns the first of an intent's remaining moves, of which there must be one. Lost
-// replicas go first, and the partition stays in as many racks as possible on the way.
+// replicas go first, then additions. The partition stays in as many racks as possible on the way.
 func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 	m := ledger.Move{Partition: in.partition, From: in.from}
 	lost := h.lostOf(p, in.from)
@@ -33,7 +33,10 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 			}
 		}
 	}
-	if best < 0 {
+	if len(in.to) > len(in.from) && (best < 0 || !slices.Contains(lost, m.Source)) {
+		m.Source = kafka.NoBroker
+		m.Target = lists.Without(in.to, in.from...)[0]
+	} else if best < 0 {
 		m.Target = in.to[slices.IndexFunc(in.dirs, record.UUID.IsAssigned)]
 		m.Source = m.Target
 	}
@@ -51,7 +54,7 @@ func (h *Healer) reasonOf(m *ledger.Move, p *image.Partition,
 	switch {
 	case m.IsLocal():
 		return placement.ForDisk
-	case h.isLost(p, m.Source):
+	case m.IsAddition(), h.isLost(p, m.Source):
 		return placement.ForReplication
 	case planned == placement.ForReturn, planned == placement.ForSpread, planned == placement.ForBytes:
 		return planned
@@ -70,6 +73,9 @@ func (s *state) detailOf(m *ledger.Move, p *image.Partition) string {
 	dir := report.dir(p.Directory(m.Source))
 	switch m.Reason {
 	case placement.ForReplication:
+		if m.IsAddition() {
+			return "the default replication factor follows the number of brokers"
+		}
 		if s.lost[ledger.Place{Broker: m.Source}] {
 			return fmt.Sprintf("broker %d is lost", m.Source)
 		}
@@ -92,9 +98,13 @@ func (s *state) detailOf(m *ledger.Move, p *image.Partition) string {
 	return fmt.Sprintf("evens out the replicas of brokers %d and %d", m.Source, m.Target)
 }
 
-// replaced returns a copy of replicas that has target in place of source.
+// replaced returns a copy of replicas that has target in place of source, or at the end if source
+// is NoBroker.
 func replaced(replicas []kafka.BrokerID, source, target kafka.BrokerID) []kafka.BrokerID {
 	next := slices.Clone(replicas)
+	if source == kafka.NoBroker {
+		return append(next, target)
+	}
 	if at := slices.Index(next, source); at >= 0 {
 		next[at] = target
 	}

@@ -59,7 +59,7 @@ const (
 )
 
 func (b *blocked) describe() healing.Obstacle {
-	goal := "replace the lost replicas"
+	goal := "restore the replication factor"
 	if b.goal == placement.ForRacks {
 		goal = "repair the rack diversity"
 	}

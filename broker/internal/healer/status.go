@@ -38,7 +38,9 @@ func (h *Healer) Status(v controller.View) *healing.Status {
 	current := *h
 	current.state = h.readState(v, h.voters)
 	current.timeAbsences(h.state)
-	return withPins(current.status(), v.Image)
+	status := current.status()
+	status.GrowingCount = current.countGrowing()
+	return withPins(status, v.Image)
 }
 
 // withPins adds the pinned partitions to a status. They exist in every mode.

@@ -49,11 +49,15 @@ func (j *Job) survey() *survey {
 	for topic := range j.Image.Topics() {
 		marks := marksOf(j.Image, topic.ID)
 		excluded := healingconfig.ExcludesTopic(j.excludedTopics, topic.Name)
+		replicasMin := j.replicasMin(topic)
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			s.notePlaces(p)
 			entry := s.describe(topic.Name, id, p)
 			s.restrict(&entry, id, marks, excluded)
+			if !marks.pinned.Has(id.Partition) {
+				entry.ReplicasMin = replicasMin
+			}
 			s.addClaims(&entry, debts[id])
 			s.cluster.Partitions = append(s.cluster.Partitions, entry)
 			s.ids = append(s.ids, id)

@@ -14,11 +14,8 @@ const ErrForeign gateway.PermanentError = "choose another group and other config
 	"be shared with Java workers, or between workers and foreground runs. " +
 	"Keep offset.storage.topic to continue from its offsets"
 
-const (
-	replicationFactorDefault = 3
-	// segmentBytes is small, because the topics are read whole and only closed segments compact.
-	segmentBytes = 4 << 20
-)
+// segmentBytes is small, because the topics are read whole and only closed segments compact.
+const segmentBytes = 4 << 20
 
 // Layout names the group and the topics that workers share.
 type Layout struct {
@@ -80,15 +77,6 @@ func (l Layout) createTopics(admin gateway.Admin) error {
 	if err != nil {
 		return err
 	}
-	brokers, err := admin.CountBrokers()
-	if err != nil {
-		return err
-	}
-	// With one broker, keep 0, which selects the broker's default replication factor: more brokers may
-	// join.
-	if l.ReplicationFactor == 0 && brokers > 1 {
-		l.ReplicationFactor = int16(min(brokers, replicationFactorDefault))
-	}
 	var missing []gateway.TopicSpec
 	for _, t := range topics {
 		if t.Partitions > 1 && t.Name != l.OffsetTopic {
@@ -97,8 +85,7 @@ func (l Layout) createTopics(admin gateway.Admin) error {
 		}
 		if t.Partitions == 0 {
 			missing = append(missing, gateway.TopicSpec{
-				Name: t.Name, Partitions: 1, ReplicationFactor: l.ReplicationFactor,
-				State: l.KindOf(t.Name),
+				Name: t.Name, Partitions: 1, State: l.KindOf(t.Name),
 				Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"},
 					{Name: "segment.bytes", Value: strconv.Itoa(segmentBytes)}}})
 		}
@@ -106,5 +93,5 @@ func (l Layout) createTopics(admin gateway.Admin) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return admin.CreateTopics(missing)
+	return gateway.CreateReplicated(admin, missing, l.ReplicationFactor)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -66,8 +67,32 @@ type TopicSpec struct {
 	Name              string
 	Partitions        int32
 	ReplicationFactor int16 // 0 or -1 selects the broker's default
-	Configs           []TopicConfig
-	State             statetopic.Kind // what the topic holds, if it is a state topic
+	// FollowsCluster is set if ReplicationFactor is merely the number of brokers.
+	FollowsCluster bool
+	Configs        []TopicConfig
+	State          statetopic.Kind // what the topic holds, if it is a state topic
+}
+
+// CreateReplicated creates topics with a replication factor. If that is 0, they get a replica on
+// each broker, up to 3, because Apache Kafka's default is 1.
+func CreateReplicated(admin Admin, specs []TopicSpec, factor int16) error {
+	isDefault := factor == 0
+	if isDefault {
+		brokers, err := admin.CountBrokers()
+		if err != nil {
+			return err
+		}
+		// A single live broker may be the first of a larger cluster, so factor stays 0. If the broker's
+		// default is above 1, the creation then fails until enough brokers are up.
+		if brokers > 1 {
+			factor = int16(min(brokers, healingconfig.DefaultReplicasMax))
+		}
+	}
+	for i := range specs {
+		specs[i].ReplicationFactor = factor
+		specs[i].FollowsCluster = isDefault
+	}
+	return admin.CreateTopics(specs)
 }
 
 // TopicConfig is a topic setting, such as cleanup.policy.

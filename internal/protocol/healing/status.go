@@ -13,6 +13,9 @@ import (
 // Feature is registered by every cluster node that takes part in healing. It is never finalized.
 const Feature = "odradek.healing"
 
+// GrowthLevel is the level of Feature from which the healer may raise replication factors.
+const GrowthLevel = 2
+
 // Status is what the healer does, and what keeps it from doing more.
 type Status struct {
 	// Mode is the effective mode. It is plan instead of ConfiguredMode while a node lacks the feature.
@@ -42,6 +45,8 @@ type Status struct {
 	Planned      []Move `json:"planned"`
 	PlannedCount int    `json:"plannedCount"`
 	Recent       []Move `json:"recent"`
+	// GrowingCount counts the partitions whose default replication factor is about to rise.
+	GrowingCount int `json:"growingCount"`
 	// RemainingBytes is what the running and all waiting moves have yet to copy.
 	RemainingBytes int64      `json:"remainingBytes"`
 	Obstacles      []Obstacle `json:"obstacles"`

@@ -26,6 +26,8 @@ const (
 	Succession = 10_002
 	// Announcement is in a topic of a CreateTopics request; see remote.Announcement.
 	Announcement = 10_003
+	// DerivedFactor is empty, in a topic of a CreateTopics request; see healingconfig.MarkDerived.
+	DerivedFactor = 10_004
 
 	// ExpiredEnd is in a partition of OffsetForLeaderEpoch. It is empty in the request. In the
 	// response it is the leader's log.Log.ExpiredEndOffset, an int64.

@@ -12,9 +12,6 @@ import (
 	"odradek/streams/internal/graph"
 )
 
-// replicationFactorDefault applies if the cluster has enough brokers.
-const replicationFactorDefault = 3
-
 // ErrPartitions is wrapped by errors about inputs that are not co-partitioned.
 const ErrPartitions gateway.PermanentError = "mismatched partition counts"
 
@@ -109,23 +106,7 @@ func restores(stores []*graph.Store, topic string) bool {
 }
 
 func (s Setup) create(specs []gateway.TopicSpec) error {
-	factor := s.ReplicationFactor
-	if factor == 0 {
-		brokers, err := s.Gateway.CountBrokers()
-		if err != nil {
-			return err
-		}
-		// A single live broker may be the first of a larger cluster, so leave factor at 0, which selects
-		// the broker's default.replication.factor. If that is above 1, CreateTopics fails until enough
-		// brokers are up, instead of creating topics with one replica.
-		if brokers > 1 {
-			factor = int16(min(brokers, replicationFactorDefault))
-		}
-	}
-	for i := range specs {
-		specs[i].ReplicationFactor = factor
-	}
-	if err := s.Gateway.CreateTopics(specs); err != nil {
+	if err := gateway.CreateReplicated(s.Gateway, specs, s.ReplicationFactor); err != nil {
 		return err
 	}
 	for _, spec := range specs {

@@ -49,8 +49,8 @@ func balanceCommand(k *connection.Connector) *cobra.Command {
 		Long: `Reassign partitions, for example after adding a node. In order of priority, the plan
 replaces the replicas of brokers that are down, spreads each partition over the racks, relieves
 nearly full disks, and evens out each topic, the bytes and the leaders. It honours the exclusions of
-"odradek cluster healing". --replicas N raises the replication factor to at least N; use it for
-topics created on a single node.
+"odradek cluster healing". --replicas N raises the replication factor to at least N, also for
+topics that were created with a lower one on purpose.
 
 A drained broker that is running is filled again, which ends its drain. To keep it empty, first run
 "odradek cluster healing exclude --broker ID".
@@ -60,7 +60,7 @@ Without --execute or --yes this is a dry run. Partitions stay available during t
 ` + planOutputHelp,
 		Example: cli.Examples(
 			"odradek cluster balance                          # a dry run",
-			"odradek cluster balance --replicas 3 --execute   # after the third node has joined",
+			"odradek cluster balance --replicas 3 --execute",
 			"odradek cluster balance --execute --limit 50MiB",
 		),
 		Args: cli.Args(0, 0, "nothing"),

@@ -32,7 +32,8 @@ func healingStatusCommand(k *connection.Connector) *cobra.Command {
 each broker before and after the plan, and each obstacle with its remedy.
 
 The reasons, in order of priority:
-  replication  the replica's broker is down, or its directory has failed or is stalled
+  replication  the replica's broker is down, or its directory has failed or is stalled; or a
+               topic with the default replication factor has fewer replicas than the brokers allow
   racks        the partition can be in more racks
   disk         a directory is above cluster.healing.disk.high.percent
   return       a broker or directory whose replicas were replaced has been back for the delay

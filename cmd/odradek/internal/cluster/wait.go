@@ -18,8 +18,9 @@ const waitHelp = `Wait until the cluster has fully recovered. Run it between the
 restart, upgrade or migration. It succeeds when:
   - every registered broker is unfenced and responds, and has no full or failed log directory
   - every partition has a leader that serves it, and a full ISR in the metadata of every broker
+  - self-healing has given the replicas that new brokers allow to topics with the default number
   - every voter has caught up, and has fetched from the quorum leader since the command started
-It does not wait for a move by self-healing whose original replicas are all in the ISR.
+It does not wait for any other move by self-healing whose original replicas are all in the ISR.
 
 Connection failures are retried. After --timeout, the command lists the remaining problems and exits
 with status 1. It needs Describe on the cluster, and checks only the topics that it may describe.

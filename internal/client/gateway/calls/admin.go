@@ -12,6 +12,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -115,6 +116,9 @@ func (c *Client) CreateTopics(topics []gateway.TopicSpec) error {
 				kmsg.CreateTopicsRequestTopicConfig{Name: config.Name, Value: &config.Value})
 		}
 		statetopic.Mark(&t, spec.State)
+		if spec.FollowsCluster {
+			healingconfig.MarkDerived(&t)
+		}
 		request.Topics = append(request.Topics, t)
 	}
 	return c.Call("create topics", func(t Transport) error {

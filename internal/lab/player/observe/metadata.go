@@ -57,8 +57,14 @@ func (o *Observer) sampleMetadata(next *image.Image) {
 			continue
 		}
 		if m, ok := ledger.MoveOf(next, id); ok && m.IsRunning(next) && !m.IsRunning(before) {
-			o.tell(KindISR, controllerActor, "starts to move %s from %s to %s: %s",
-				partitionName(topic, id.Partition), o.name(m.Source), o.name(m.Target), m.Detail)
+			name := partitionName(topic, id.Partition)
+			if m.IsAddition() {
+				o.tell(KindISR, controllerActor, "starts to add a replica of %s on %s: %s", name,
+					o.name(m.Target), m.Detail)
+			} else {
+				o.tell(KindISR, controllerActor, "starts to move %s from %s to %s: %s", name,
+					o.name(m.Source), o.name(m.Target), m.Detail)
+			}
 		}
 		format := text + " (" + o.describeISR(p) + ")"
 		i := slices.IndexFunc(changes, func(c change) bool { return c.format == format })

@@ -10,6 +10,7 @@
 //	-102           BROKER:DIRECTORY-ID       milliseconds of absence so far
 //	-200 to -455   pinned:TOPIC-ID           a bitmap of partitions in base64, lowest bit first
 //	               cancelled:TOPIC-ID        likewise
+//	               factor:TOPIC-ID           the origin of the replication factor; see Factor
 //	-500 to -755   TOPIC-ID:PARTITION        a Debt as JSON
 //
 // The last byte of a topic's ID selects the broker of a mark, and with the partition added, that of

@@ -17,7 +17,7 @@ import (
 type Move struct {
 	Partition kafka.TopicPartition `json:"-"`
 	// Source gives up the replica, and Target receives it. They are equal for a move between
-	// directories, which is not a reassignment.
+	// directories, which is not a reassignment. Source is NoBroker if the partition gains a replica.
 	Source kafka.BrokerID `json:"source"`
 	Target kafka.BrokerID `json:"target"`
 	// Dir is the ID of the target's directory, or zero if the target chooses one.
@@ -31,6 +31,9 @@ type Move struct {
 // IsLocal reports whether the move is between the directories of one broker.
 func (m *Move) IsLocal() bool { return m.Source == m.Target }
 
+// IsAddition reports whether the move raises the replication factor.
+func (m *Move) IsAddition() bool { return m.Source == kafka.NoBroker }
+
 // IsRunning reports whether the move is in flight in an image.
 func (m *Move) IsRunning(img *image.Image) bool {
 	p := img.Partition(m.Partition)
@@ -39,6 +42,8 @@ func (m *Move) IsRunning(img *image.Image) bool {
 		return false
 	case m.IsLocal():
 		return slices.Contains(p.Replicas, m.Target) && p.Directory(m.Target) != m.Dir
+	case m.IsAddition():
+		return slices.Equal(p.AddingReplicas, []kafka.BrokerID{m.Target}) && len(p.RemovingReplicas) == 0
 	}
 	return slices.Equal(p.AddingReplicas, []kafka.BrokerID{m.Target}) &&
 		slices.Equal(p.RemovingReplicas, []kafka.BrokerID{m.Source})

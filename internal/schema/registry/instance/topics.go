@@ -14,11 +14,8 @@ import (
 	"odradek/internal/schema/registry/state"
 )
 
-const (
-	replicationFactorDefault = 3
-	// batchBytesMax is the most that Kafka's clients write and read by default.
-	batchBytesMax = 1_000_000
-)
+// batchBytesMax is the most that Kafka's clients write and read by default.
+const batchBytesMax = 1_000_000
 
 // describeTopics returns the two topics. It creates those that are missing.
 func describeTopics(g gateway.Gateway, c Config) ([]gateway.Topic, error) {
@@ -55,12 +52,6 @@ func describeTopics(g gateway.Gateway, c Config) ([]gateway.Topic, error) {
 }
 
 func createTopics(admin gateway.Admin, c Config, names []string) error {
-	brokers, err := admin.CountBrokers()
-	if err != nil {
-		return err
-	} else if c.ReplicationFactor == 0 && brokers > 1 {
-		c.ReplicationFactor = int16(min(brokers, replicationFactorDefault))
-	}
 	var specs []gateway.TopicSpec
 	for _, name := range names {
 		kind := statetopic.SchemaIDs
@@ -68,10 +59,9 @@ func createTopics(admin gateway.Admin, c Config, names []string) error {
 			kind = statetopic.Schemas
 		}
 		specs = append(specs, gateway.TopicSpec{Name: name, Partitions: 1, State: kind,
-			ReplicationFactor: c.ReplicationFactor,
-			Configs:           []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}})
+			Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}})
 	}
-	return admin.CreateTopics(specs)
+	return gateway.CreateReplicated(admin, specs, c.ReplicationFactor)
 }
 
 // describeRestores returns the restores of a snapshot's main topic. It fails during a restore.
