@@ -67,13 +67,13 @@ func TestTrialInstallationGrowsAndShrinks(t *testing.T) {
 	first := c.nodes[0]
 	first.shell("echo after | odradek produce old; odradek consume old --group g --max 1")
 	first.shell("odradek topics create new --if-not-exists")
+	first.shell("odradek cluster wait --healthy")
 	factors := func(topic string) string {
 		return first.shell("odradek leaders describe --topic " + topic + " | cut -f5 | tr 0-9 n")
 	}
 	expectText(t, factors("new"), "n,n,n")
 	expectText(t, factors("__consumer_offsets"), "n,n,n")
 	expectText(t, first.shell("odradek configs describe topic new --all"), "min.insync.replicas\t2")
-	first.shell("odradek cluster balance --replicas 3 --execute")
 	expectText(t, factors("old"), "n,n,n")
 
 	two := render(t, values+"2")

@@ -32,7 +32,6 @@ x-settings: &settings
   # The nodes share this volume for tiered storage.
   ODRADEK_REMOTE_STORAGE_URL: file:///var/lib/kafka/data-remote
   ODRADEK_DEFAULT_REPLICATION_FACTOR: "3"
-  ODRADEK_MIN_INSYNC_REPLICAS: "2"
   # The default is one shard per CPU, and each has a journal of up to 512 MiB.
   ODRADEK_SHARDS: "1"
 

@@ -7,11 +7,8 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of brokers. A pod's ordinal is its node ID. New topics, including internal ones, get
-# this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2. config overrides
-# both. Scaling restarts the pods only if it changes one of these two defaults.
-# Existing topics keep their replicas until `odradek cluster balance --replicas 3 --execute`. Until
-# then, a topic with one replica stays writable, but one with two rejects acks=all during restarts.
+# The number of brokers. A pod's ordinal is its node ID. Topics without a replication factor of
+# their own, including internal ones, get a replica on each broker, up to 3.
 # If you remove a broker without `odradek cluster remove`, a later pod with its ID gets no replicas
 # until `odradek cluster healing include --broker ID`.
 replicas: 3
@@ -128,8 +125,7 @@ console:
 registry:
   # Runs the schema registry behind a ClusterIP Service on port 8081. Its clients authenticate with
   # their Kafka credentials (sasl.enabled) over HTTPS, unless allowed otherwise.
-  # Its first start waits for as many brokers as the replication factor. Restart it after changing
-  # one of its Secrets. If a pod stays unready, its log has the cause.
+  # Restart it after changing one of its Secrets. If a pod stays unready, its log has the cause.
   enabled: false
   replicas: 2
   # Lets every client change every schema, even with sasl.enabled.

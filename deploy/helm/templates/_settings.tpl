@@ -71,33 +71,12 @@ listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
 
-{{- define "odradek.replicationFactor" -}}
-{{ min 3 (max .Values.replicas .Values.voters) }}
-{{- end }}
-
-{{/*
-A broker caps min.insync.replicas at a partition's replication factor, so topics from a smaller
-cluster stay writable. With a factor of 2, a minimum of 2 would stop writes during every restart.
-*/}}
-{{- define "odradek.replication" -}}
-{{- $factor := include "odradek.replicationFactor" . | int -}}
-default.replication.factor: {{ $factor }}
-{{- $configured := get .Values.config "default.replication.factor" | default $factor }}
-min.insync.replicas: {{ ternary 2 1 (ge (max .Values.voters (min $factor $configured)) 3) }}
-{{- if gt $factor (int .Values.voters) }}
-# These default to the number of voters if a client connects before the other brokers register.
-offsets.topic.replication.factor: {{ $factor }}
-transaction.state.log.replication.factor: {{ $factor }}
-share.coordinator.state.topic.replication.factor: {{ $factor }}
-{{- end }}
-{{- end }}
-
-{{/* From 3 brokers on, this must not depend on replicas, or scaling would restart every pod. */}}
+{{/* This must not depend on replicas, or scaling would restart every pod. */}}
 {{- define "odradek.serverProperties" -}}
 {{- $managed := include "odradek.managed" . | fromYaml -}}
 {{- $perPod := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "controller.quorum.voters" -}}
 {{- if .Values.rack.enabled }}{{ $perPod = append $perPod "broker.rack" }}{{ end -}}
-{{- $settings := include "odradek.replication" . | fromYaml -}}
+{{- $settings := dict -}}
 {{- /* This has no effect until a recovery makes the quorum dynamic. */ -}}
 {{- $_ := set $settings "controller.quorum.auto.join.enable" true -}}
 {{- range $name, $value := .Values.config -}}

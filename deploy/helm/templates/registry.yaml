@@ -58,8 +58,6 @@ spec:
             - --bootstrap={{ include "odradek.domain" . }}:9092
             - --listen=0.0.0.0:8081
             - --allow-host={{ include "odradek.serviceHosts" (list . $name) }}
-            # The default would count only the brokers that have started.
-            - --replication-factor={{ include "odradek.replicationFactor" . }}
             {{- include "odradek.securityFlags" (list $registry $secrets) | nindent 12 }}
             {{- if $secrets.sasl }}
             - --password-file=/mnt/sasl/password
