@@ -9,7 +9,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// page is a generated page of docs/reference.
+// page is a generated file. Its name is relative to docs/reference.
 type page struct {
 	name, text string
 }
@@ -22,6 +22,10 @@ func pages(root string) ([]page, error) {
 	if err != nil {
 		return nil, err
 	}
+	invariants, err := invariantNames(root)
+	if err != nil {
+		return nil, err
+	}
 	return []page{
 		{"apis.md", apisPage()},
 		{"topic-configs.md", topicConfigsPage()},
@@ -29,6 +33,7 @@ func pages(root string) ([]page, error) {
 		{"broker-configs.md", brokerConfigsPage()},
 		{"faults.md", faultsPage()},
 		{"simulation-rules.md", rules},
+		{"../../internal/lab/scenario/rules.txt", invariants},
 	}, nil
 }
 

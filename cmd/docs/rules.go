@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,6 +97,18 @@ func rulesPage(root string) (string, error) {
 		}
 	}
 	return out.String(), nil
+}
+
+// invariantNames lists the rules that a scenario's condition "violated" can name, one per line.
+func invariantNames(root string) (string, error) {
+	rules, err := findRules(root)
+	var out strings.Builder
+	for _, r := range rules {
+		if path.Dir(r.file) == "internal/simkit/invariants" {
+			out.WriteString(r.name + "\n")
+		}
+	}
+	return out.String(), err
 }
 
 func writeSubject(out *strings.Builder, subject ruleSubject, rules []*simRule) {

@@ -34,6 +34,9 @@ type Expectation struct {
 func (r *run) expect(s *scenario.Statement) {
 	e := r.check(s.Condition)
 	if slices.ContainsFunc(s.List("fails-under"), r.stage.Protocol.Has) {
+		if err := r.file.CheckNames(s.Condition); err != nil {
+			e.setUnknown(err)
+		}
 		e.Inverted = true
 		e.OK = !e.OK && !e.Unknown
 		e.Expected = "anything but " + e.Expected
@@ -58,14 +61,23 @@ func (r *run) compare(written *scenario.Condition) Expectation {
 		actual, err = r.evaluate(c)
 	}
 	e := Expectation{Expected: strings.TrimPrefix(c.Operator+" "+c.Expected.String(), "== ")}
-	if err != nil {
-		e.Unknown = true
-		e.Actual = "unknown (" + err.Error() + ")"
-		return e
+	if err == nil {
+		e.OK = c.Holds(actual)
+		e.Actual = actual.String()
 	}
-	e.OK = c.Holds(actual)
-	e.Actual = actual.String()
+	if e.OK { // a condition that fails anyway is better explained by its actual value
+		err = r.file.CheckNames(c)
+	}
+	if err != nil {
+		e.setUnknown(err)
+	}
 	return e
+}
+
+func (e *Expectation) setUnknown(reason error) {
+	e.OK = false
+	e.Unknown = true
+	e.Actual = "unknown (" + reason.Error() + ")"
 }
 
 // resolve replaces the roles and aliases among a condition's expected nodes.

@@ -57,7 +57,7 @@ func (r *run) shownValue(written *scenario.Condition) (scenario.Value, error) {
 	if err != nil || c.Operator == "" {
 		return value, err
 	}
-	return scenario.TruthValue(c.Holds(value)), nil
+	return scenario.TruthValue(c.Holds(value)), r.file.CheckNames(c)
 }
 
 // tablesOf describes everything that has a name. A topic and a group may share one.

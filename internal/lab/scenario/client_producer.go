@@ -130,9 +130,23 @@ func (s *Statement) RecordCount() int {
 	return s.Int("count") + len(s.List("record"))
 }
 
-// Record returns a record that a produce or send statement lists. nil means null. A quoted
-// argument is always a plain value.
+// Record returns record i of a produce, send or load statement. nil means null. The value of a
+// generated record is nil too, because the player numbers them.
 func (s *Statement) Record(i int) (key, value []byte) {
+	if s.Has("record") {
+		key, value = s.listedRecord(i)
+	}
+	if s.Has("key") {
+		key = []byte(s.Get("key"))
+	}
+	if s.Has("keys") {
+		key = fmt.Append(nil, "k", i%s.Int("keys")+1)
+	}
+	return key, value
+}
+
+// listedRecord parses an argument. A quoted one is always a plain value.
+func (s *Statement) listedRecord(i int) (key, value []byte) {
 	text := s.List("record")[i]
 	if s.Quoted("record", i) {
 		return nil, []byte(text)
@@ -160,7 +174,7 @@ func checkRecords(s *Statement, scope *Scope) error {
 		return fmt.Errorf("the last partition of %s is %d", topic, partitions-1)
 	}
 	for i, text := range s.values["record"] {
-		if key, _ := s.Record(i); key != nil && (s.Has("key") || s.Has("keys")) {
+		if key, _ := s.listedRecord(i); key != nil && (s.Has("key") || s.Has("keys")) {
 			return fmt.Errorf("%.40q has a key of its own; put it in quotes if it is a value", text)
 		}
 	}

@@ -90,7 +90,7 @@ func nodeConditions() []*Form {
 		withFilter(&Form{Name: "bytes-sent", Yields: Number,
 			Example: "bytes-sent from=broker-1 to=broker-2 > 0",
 			Summary: "Their size, without the headers of TCP and IP."}),
-		{Name: "violated", Yields: Set, Example: "violated == none",
+		{Name: "violated", Yields: Set, Values: ruleName, Example: "violated == none",
 			Summary: "The invariants that a variant of the protocol has violated so far."},
 		{Name: "linearizable", Yields: Truth, Example: "not linearizable",
 			Summary: "The clients' operations so far could have come from a single copy of each log."},

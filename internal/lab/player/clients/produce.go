@@ -94,17 +94,10 @@ func (c *Clients) produce(cl *namedClient, s *scenario.Statement) error {
 // newRecord creates record i of a statement.
 func (c *Clients) newRecord(cl *namedClient, s *scenario.Statement, i int) *ledger.Record {
 	r := &ledger.Record{Bulk: s.Name == "load" || s.RecordCount() > listedMax}
-	if s.Has("record") {
-		r.Key, r.Value = s.Record(i)
-	} else {
+	r.Key, r.Value = s.Record(i)
+	if !s.Has("record") {
 		c.generated++
 		r.Value = []byte(strconv.Itoa(c.generated))
-	}
-	if s.Has("key") {
-		r.Key = []byte(s.Get("key"))
-	}
-	if s.Has("keys") {
-		r.Key = fmt.Append(nil, "k", i%s.Int("keys")+1)
 	}
 	r.Padding = max(0, s.Int("size")-len(r.Key)-len(r.Value))
 	topic := s.Get("topic")
