@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"odradek/core/order"
@@ -44,6 +45,12 @@ func (r *Run) writeHistory(w *history.Writer, recording *trace.Recording) {
 		w.Write(history.Event{Type: history.Topic, Rules: history.Rules{Lossy: true}})
 	}
 	faults := faultsOf(recording)
+	if r.completed {
+		// Later faults belong to checks outside the history, and would leave it undecided.
+		faults = slices.DeleteFunc(faults, func(e history.Event) bool {
+			return e.Time > r.finalScanAt || (e.Time == r.finalScanAt && e.Type == history.Fault)
+		})
+	}
 	for _, e := range r.operations(recording) {
 		for len(faults) > 0 && faults[0].Time < e.Time {
 			w.Write(faults[0])

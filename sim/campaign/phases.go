@@ -39,7 +39,7 @@ func (r *Run) execute() *Result {
 	r.awaitRecovery()
 	r.playScenario(healed)
 	r.compareReplicas()
-	r.scanner.Scan()
+	r.scanAll()
 	// Skip the idle phase if the final power loss is meant to lose records, because an idle broker
 	// would flush them.
 	if !r.harness.Shape.MayLoseRecords() {
@@ -48,7 +48,7 @@ func (r *Run) execute() *Result {
 	}
 	r.restartNodes()
 	r.eachWorkload(harness.Workload.AfterRestart)
-	r.scanner.Scan()
+	r.scanAll()
 	r.eachWorkload(harness.Workload.Stop)
 	r.runFinalChecks()
 	return r.conclude()
@@ -66,8 +66,16 @@ func (r *Run) runHealing() {
 	r.drainClients()
 	checks.CompareReplicas(h, r.checker)
 	r.tiered.Converge()
-	r.scanner.Scan()
+	r.scanAll()
 	r.eachWorkload(harness.Workload.Stop)
+}
+
+// scanAll reads all partitions. After a power loss that may lose records, they have a new history.
+func (r *Run) scanAll() {
+	if r.harness.BeforePowerLoss == nil {
+		r.finalScanAt = time.Duration(r.harness.World.Now())
+	}
+	r.scanner.Scan()
 }
 
 // setup waits for the initial topics. If a persistent fault, such as an unreadable journal page,

@@ -1,6 +1,8 @@
 package campaign
 
 import (
+	"time"
+
 	"odradek/core/task"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim"
@@ -30,6 +32,8 @@ type Run struct {
 	oldDisk   scenarios.DiskRollback
 	duties    *checks.Obligations
 	lostWrite *storage.LostWrites
+	// finalScanAt is when the scan began that ends the history of the topics, or 0.
+	finalScanAt time.Duration
 	// checker is nil for a single node.
 	checker *invariants.Checker
 	// These are nil in most runs.

@@ -68,7 +68,8 @@ acknowledged records.`,
 	flags.IntVar(&o.view.Line, "around", 0, "draw the operations around this `line` of the history")
 	flags.BoolVar(&o.WeakAcks, "weak-acks", false, "permit the anomalies that acks=1 explains")
 	flags.BoolVar(&o.AllowUnread, "allow-unread", false,
-		"pass even if the reads stop before the last records, as they often do with Maelstrom")
+		"pass even if the reads stop before the last records, as they often do with Maelstrom, or "+
+			"before the last fault")
 	flags.BoolVar(&o.Strict, "strict", false, "permit no anomaly, even if the history's rules do")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "stop as undecided after this time")
 	o.asJSON = cli.JSONFlag(command)

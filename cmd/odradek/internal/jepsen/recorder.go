@@ -57,6 +57,8 @@ type recorder struct {
 	lastValue         atomic.Int64
 	// produced is set once a record of the producers has been acknowledged.
 	produced atomic.Bool
+	// faults counts the faults in the history.
+	faults atomic.Int64
 
 	mutex  sync.Mutex
 	status recorderStatus
@@ -167,11 +169,24 @@ func (r *recorder) Finish(ctx context.Context) error {
 	if !r.produced.Load() {
 		r.recorder.Incomplete("no record of the producers was acknowledged")
 	}
-	transient := func(err error) bool { return !errors.Is(err, errRecreated) }
-	if err := r.readPartitions(ctx, r.FinalWait, transient); err != nil {
+	if err := r.readFinally(ctx); err != nil {
 		r.recorder.Incomplete("the final reads failed: " + err.Error())
 	}
 	return r.recorder.Close()
+}
+
+// readFinally repeats the final reads if a note or a leader change is recorded during them, because
+// a read proves nothing about a later fault. If faults continue, the history is undecided.
+func (r *recorder) readFinally(ctx context.Context) error {
+	const roundsMax = 3
+	transient := func(err error) bool { return !errors.Is(err, errRecreated) }
+	for round := 1; ; round++ {
+		before := r.faults.Load()
+		err := r.readPartitions(ctx, r.FinalWait, transient)
+		if err != nil || r.faults.Load() == before || round == roundsMax {
+			return err
+		}
+	}
 }
 
 // readPartitions reads the partitions in turn. The timeout does not include successful reads.

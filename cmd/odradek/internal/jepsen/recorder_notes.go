@@ -28,6 +28,7 @@ func (r *recorder) Note(text string) error {
 	defer r.mutex.Unlock()
 	if !strings.EqualFold(text, "heal") {
 		r.heals = append(r.heals, r.recorder.Fault("operator", text))
+		r.faults.Add(1)
 		return nil
 	}
 	last := len(r.heals) - 1
@@ -51,6 +52,7 @@ func (r *recorder) noteLeader(p kmsg.MetadataResponseTopicPartition) {
 	if known && p.Leader != before.Leader {
 		r.recorder.Fault("cluster", fmt.Sprintf("partition %d moves from broker %d to %d (epoch %d)",
 			p.Partition, before.Leader, p.Leader, p.LeaderEpoch))
+		r.faults.Add(1)
 	}
 }
 

@@ -1,13 +1,22 @@
 package jepsen
 
 import (
+	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/lab/history"
+	"odradek/internal/lab/history/checker"
+	"odradek/internal/lab/history/historytest"
 	"odradek/internal/lab/history/recording"
 	"odradek/internal/testing/suite"
+	"odradek/node/nodetest"
 )
 
 func TestNotes(t *testing.T) {
@@ -28,5 +37,39 @@ func TestHealIsNeverAFault(t *testing.T) {
 	suite.NoError(t, r.Flush())
 	if strings.Count(file.String(), `"fault"`) != 1 || strings.Count(file.String(), `"heal"`) != 1 {
 		t.Error(file.String())
+	}
+}
+
+// onFetch is a hook that is called after each Fetch request has been written.
+type onFetch func()
+
+func (f onFetch) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	if key == kmsg.Fetch.Int16() {
+		f()
+	}
+}
+
+func TestFinalReadsAreRepeatedAfterAFault(t *testing.T) {
+	for faults, want := range map[int64]checker.Result{1: checker.Pass, 100: checker.Undecided} {
+		cluster := nodetest.Start(t)
+		var r *recorder
+		var left atomic.Int64
+		hook := onFetch(func() {
+			if left.Add(-1) >= 0 {
+				_ = r.Note("kill") // only a heal can fail
+			}
+		})
+		connect := func(_ context.Context, options ...kgo.Opt) (*kgo.Client, error) {
+			return kgo.NewClient(append(options, kgo.SeedBrokers(cluster.Addrs()...), kgo.WithHooks(hook))...)
+		}
+		r = suite.Must(newRecorder(t.Context(), recorderConfig{Connect: connect, Topic: "t",
+			Partitions: 2, Acks: history.AcksAll, Timeout: time.Minute, FinalWait: time.Minute}))
+		t.Cleanup(r.Close)
+		var file strings.Builder
+		suite.NoError(t, r.Begin(t.Context(), &file))
+		r.produced.Store(true)
+		left.Store(faults)
+		suite.NoError(t, r.Finish(t.Context()))
+		historytest.Expect(t, file.String(), want)
 	}
 }

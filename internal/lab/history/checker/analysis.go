@@ -48,6 +48,8 @@ type analysis struct {
 	records Records
 	// firstUnread is the first of the records that records.Tail counts.
 	firstUnread *entry
+	// firstExposed is the first record that was read, but that the last fault may have lost.
+	firstExposed *entry
 }
 
 func (r *run) newAnalysis(p *partition, assumed assumptions) *analysis {

@@ -20,7 +20,8 @@ type Options struct {
 	WeakAcks bool
 	// Strict ignores the rules WeakAcks and Lossy, so that only a linearizable history passes.
 	Strict bool
-	// AllowUnread lets a history pass although the reads stopped before its last records.
+	// AllowUnread lets a history pass although the reads stopped before its last records, or were
+	// not repeated after its last fault.
 	AllowUnread bool
 	// Progress, unless nil, is called often with a description of the current step.
 	Progress func(step string)
@@ -137,8 +138,8 @@ func (r *run) check() *Report {
 		report.doubt("the history has no operations")
 	case len(report.Undecided)+len(report.Anomalies) == 0 && !anyReadBack(report.analyses):
 		report.doubt("no read returned a record that was sent, so there is nothing to check")
-	case report.Records.Tail > 0 && !r.options.AllowUnread:
-		report.doubtTails()
+	case !r.options.AllowUnread:
+		report.doubtUnread()
 	}
 	report.Searched = r.searched
 	report.conclude()

@@ -243,6 +243,39 @@ func TestAllowUnreadAcceptsOnlyTails(t *testing.T) {
 	}
 }
 
+func TestAFaultAfterTheLastReadIsUndecided(t *testing.T) {
+	const pollA, pollBoth = "poll > ok records:[[0,a]]", "poll > ok records:[[0,a],[1,b]]"
+	for _, c := range []struct {
+		rules, operations string
+		// before counts the events that follow the fault.
+		before int
+		want   Result
+	}{
+		{"", sendA + scanA, 0, Undecided},
+		{"", sendA + scanA, 1, Undecided},
+		{"", sendA + scanA, 2, Pass},
+		{"", sendA + pollA + "; poll offset:1 > ok", 2, Undecided},
+		{"", sendA + pollA + ";" + sendB + "poll offset:1 > ok records:[[1,b]]", 4, Undecided},
+		{"", sendA + pollA + ";" + sendB + pollBoth, 4, Pass},
+		{"", sendA + pollA + "; scan partition:1 > ok", 2, Undecided},
+		{"", sendA + pollA + "; delete-topic > ok", 0, Pass},
+		{"retention:true", sendA + pollA + ";" + sendB + scanB + " start:1", 4, Pass},
+		{"compacted:true", sendA + pollA + "; send value:b key:k > ok offset:1;" + scanB, 2, Pass},
+	} {
+		events := sequential(c.rules, c.operations)
+		events = slices.Insert(events, len(events)-c.before, history.Event{Type: history.Fault})
+		events = append(events, history.Event{Type: history.Heal})
+		if report := mustCheck(events); report.Result != c.want {
+			t.Errorf("want %s:\n%s", c.want, explain(events, report))
+		}
+		report := suite.Must(Check(t.Context(), events, Options{AllowUnread: true}))
+		isQualified := strings.Contains(report.Headline(), "after the last fault")
+		if report.Result != Pass || isQualified != (c.want == Undecided) {
+			t.Errorf("with AllowUnread:\n%s", explain(events, report))
+		}
+	}
+}
+
 func TestACounterexampleOmitsARedundantRead(t *testing.T) {
 	events := sequential("", "send value:a > info;"+scanA+"; scan > ok records:[[0,a],[1,a]]")
 	got := mustCheck(events).Anomalies[0]

@@ -207,6 +207,9 @@ func (a *analysis) accountForRecords() {
 			a.records.Lost++
 		case e.lastRead != 0:
 			a.records.Read++
+			if !isDeleted && a.isExposed(e) {
+				a.firstExposed = cmp.Or(a.firstExposed, e)
+			}
 		case !e.txn.isCommitted():
 			a.records.Uncommitted++
 		case e.excused || isDeleted || (e.offset != noOffset && e.offset < a.highestStart):
@@ -254,6 +257,14 @@ func (a *analysis) accountForRecords() {
 	}
 	a.doubt("no read confirms %s, starting with %s; %s",
 		plural(a.records.Unconfirmed-a.records.Tail, "acknowledged record"), unconfirmed, remedy)
+}
+
+// isExposed reports whether a record should still exist, but no read has looked for it since the
+// last fault began.
+func (a *analysis) isExposed(e *entry) bool {
+	scan := a.finalScan
+	isScanned := scan != nil && scan.call > a.lastFault && e.offset >= scan.offset
+	return !e.survived && !isScanned && e.txn.isCommitted() && !e.excused && e.offset >= a.highestStart
 }
 
 // unplaced returns an entry for an acknowledged record whose offset is unknown, and reports it if

@@ -87,6 +87,7 @@ func (l *loader) add(e *history.Event) error {
 	case history.OK, history.Fail, history.Info:
 		return l.complete(e, now)
 	case history.Fault:
+		l.lastFault = now
 		l.openFaults[e.ID] = append(l.openFaults[e.ID], len(l.faults))
 		l.faults = append(l.faults, fault{e.Process, cmp.Or(e.Text, string(e.F), "fault"), now, now})
 	case history.Heal:

@@ -92,6 +92,7 @@ type recording struct {
 	partitions   []*partition
 	transactions []*transaction
 	faults       []fault
+	lastFault    moment // when the last fault began, or 0; a heal does not count
 	operations   int
 	unknown      int
 	// gaps lists the reasons why the recording is incomplete.

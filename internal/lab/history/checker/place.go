@@ -20,6 +20,8 @@ type entry struct {
 	index           int32
 	// lastRead is the latest return of a read of the record, or 0.
 	lastRead moment
+	// survived is set if a read that began after the last fault returned the record.
+	survived bool
 	// superseded is when compaction became free to remove the record. maybeSuperseded also counts
 	// the sends that no read revealed.
 	superseded, maybeSuperseded moment
@@ -172,6 +174,7 @@ func (p *placer) placeReads() (unexplained []*entry) {
 				}
 			}
 			e.lastRead = max(e.lastRead, read.ret)
+			e.survived = e.survived || read.call > p.lastFault
 			e.witness = firstToReturn(e.witness, read)
 			if read.readCommitted {
 				e.committedReader = firstToReturn(e.committedReader, read)

@@ -125,8 +125,8 @@ type Report struct {
 
 	recording *recording
 	analyses  []*analysis
-	// lacksOnlyTails is set if Options.AllowUnread would turn Undecided into Pass.
-	lacksOnlyTails bool
+	// lacksOnlyReads is set if Options.AllowUnread would turn Undecided into Pass.
+	lacksOnlyReads bool
 }
 
 func newReport(r *recording) *Report {
@@ -155,18 +155,36 @@ func (r *Report) doubt(reason string) {
 	}
 }
 
-// doubtTails gives one reason for the unread tails of all partitions.
-func (r *Report) doubtTails() {
+// doubtUnread gives one reason for the unread tails of all partitions, and one for the records that
+// were read only before the last fault.
+func (r *Report) doubtUnread() {
+	reasons := len(r.Undecided) + len(r.Anomalies)
 	var unread []*analysis
 	for _, a := range r.analyses {
 		if a.firstUnread != nil {
 			unread = append(unread, a)
 		}
 	}
-	r.lacksOnlyTails = len(r.Undecided)+len(r.Anomalies) == 0
-	first := unread[0]
-	r.doubt(first.sprintf("the reads stop before the end of %s, so a loss there would not show; "+
-		"in %s, %s but never read", plural(len(unread), "partition"), first.title, first.firstUnread))
+	if len(unread) > 0 {
+		first := unread[0]
+		r.doubt(first.sprintf("the reads stop before the end of %s, so a loss there would not show; "+
+			"in %s, %s but never read", plural(len(unread), "partition"), first.title, first.firstUnread))
+	}
+	if a := r.exposed(); a != nil {
+		r.doubt(a.sprintf("the fault of line %d follows the last read of %s offset %d, so a loss "+
+			"would not show", a.lines[a.lastFault], a.title, a.firstExposed.offset))
+	}
+	r.lacksOnlyReads = reasons == 0 && len(r.Undecided) > 0
+}
+
+// exposed returns the first partition with a record that the last fault may have lost, or nil.
+func (r *Report) exposed() *analysis {
+	for _, a := range r.analyses {
+		if a.firstExposed != nil {
+			return a
+		}
+	}
+	return nil
 }
 
 func (r *Report) conclude() {
@@ -201,7 +219,7 @@ func (r *Report) examples() []Anomaly { return slices.Concat(r.Anomalies, r.Perm
 func (r *Report) Headline() string {
 	unread := plural(r.Records.Tail, "acknowledged record")
 	switch {
-	case r.lacksOnlyTails && len(r.Permitted) == 0:
+	case r.lacksOnlyReads && r.Records.Tail > 0 && len(r.Permitted) == 0:
 		return "undecided: what was read is linearizable, but no read reached " + unread
 	case r.Result == Undecided:
 		return "undecided: the history proves too little to pass"
@@ -215,6 +233,8 @@ func (r *Report) Headline() string {
 		return "pass: the history has anomalies, but its rules permit them"
 	case r.Records.Tail > 0:
 		return "pass: what was read is linearizable, but no read reached " + unread
+	case r.exposed() != nil:
+		return "pass: what was read is linearizable, but not all was read again after the last fault"
 	}
 	return "pass: the history is linearizable"
 }
@@ -251,8 +271,8 @@ func (r *Report) details() string {
 	for _, reason := range r.Undecided {
 		lines = append(lines, "  "+reason)
 	}
-	if r.lacksOnlyTails {
-		lines = append(lines, "", "End the history by reading every partition to its end, "+
+	if r.lacksOnlyReads {
+		lines = append(lines, "", "End the history by reading every partition from its start to its end, "+
 			"or accept the unread records with jepsen check --allow-unread.")
 	}
 	for i, line := range lines {
