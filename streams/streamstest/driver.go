@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"time"
 
+	"odradek/internal/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/flow"
@@ -41,15 +42,20 @@ type DriverConfig struct {
 type Driver struct {
 	t      T
 	driver *driver.Driver
+	// deployed is what an application would run. Unlike the driver's graph, it has split topics.
+	deployed *manifest.Topology
 }
 
-// NewDriver starts a topology, and fails the test if the topology is invalid. A Driver need not be
-// closed.
+// NewDriver starts a topology, and fails the test if [streams.Run] would refuse it as a new
+// application. A Driver need not be closed.
 func NewDriver(t T, topology *streams.Topology, config DriverConfig) *Driver {
 	t.Helper()
 	d := &Driver{t: t}
 	g, err := graph.Of(topology).Build()
 	d.check(err)
+	running, err := g.Deploy(&manifest.Topology{})
+	d.check(err)
+	d.deployed = new(running.Describe())
 	d.driver, err = driver.New(driver.Config{
 		Graph: g.Unsplit(), Partitions: config.Partitions, Policy: task.Policy(config.OnError),
 		Now: max(config.Start.UnixMilli(), 0), ManualCommit: config.ManualCommit,
@@ -105,7 +111,15 @@ func (d *Driver) TryUpgrade(topology *streams.Topology) error {
 	if err != nil {
 		return err
 	}
-	return publicError(d.driver.Upgrade(g.Unsplit()))
+	running, err := g.Deploy(d.deployed)
+	if err != nil {
+		return err
+	}
+	if err := d.driver.Upgrade(g.Unsplit()); err != nil {
+		return publicError(err)
+	}
+	d.deployed = new(running.Describe())
+	return nil
 }
 
 // CreateTopic creates a topic for a later [Driver.Upgrade], which would otherwise create it empty

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"odradek/internal/base/units"
+	"odradek/internal/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/graph"
@@ -62,6 +63,8 @@ type Simulation struct {
 	// Idle is how long the application keeps running after it has processed all input, so that
 	// wall-clock timers fire and idle windows close. It is simulated time, and at most an hour.
 	Idle time.Duration
+	// AllowLate lets the test pass although most records of a step are late.
+	AllowLate bool
 }
 
 // Report summarizes a run that passed.
@@ -91,6 +94,9 @@ type Report struct {
 //   - no task whose state [Simulation].Upgrade changes returned to the first version, except in a
 //     rollback.
 //
+// It also fails if, in all runs together, most records of a window, a stream join or a versioned
+// table are late, because that step has then hardly been tested.
+//
 // The first failure ends the test with the difference, its likely cause and a replay command.
 // The environment variable ODRADEK_SEED overrides the seeds, as in "7" or "1-1000", and
 // ODRADEK_EXPLAIN=1 logs the faults together with the logs of brokers and instances.
@@ -100,11 +106,37 @@ func Simulate(t testing.TB, s Simulation) (reports []Report) {
 	if err := cmp.Or(s.validate(), err); err != nil {
 		t.Fatalf("streamstest: %v", err)
 	}
+	var lateness []task.Lateness
 	for seed := first; ; seed++ {
-		if reports = append(reports, s.simulate(t, seed)); seed == last {
-			return reports
+		report, counts := s.simulate(t, seed)
+		reports = append(reports, report)
+		lateness = append(lateness, counts...)
+		if seed == last {
+			break
 		}
 	}
+	if err := checkLateness(lateness); err != nil && !s.AllowLate {
+		t.Fatalf("streamstest: %v", err)
+	}
+	return reports
+}
+
+// checkLateness adds up the counts of each step, and rejects one whose records are mostly late.
+func checkLateness(all []task.Lateness) error {
+	step := func(l task.Lateness) string { return fmt.Sprintf("%s at %s", l.Node.Kind, l.Node.Site) }
+	late, onTime := map[string]int64{}, map[string]int64{}
+	for _, l := range all {
+		late[step(l)] += l.Late
+		onTime[step(l)] += l.OnTime
+	}
+	for _, l := range all {
+		if name := step(l); late[name] > onTime[name] {
+			return fmt.Errorf("%d of %d records were late for the %s; produce the input in time order, "+
+				"raise the grace period or the history's retention, or set Simulation.AllowLate",
+				late[name], late[name]+onTime[name], name)
+		}
+	}
+	return nil
 }
 
 func (s *Simulation) validate() error {
@@ -123,7 +155,7 @@ func (s *Simulation) validate() error {
 	return nil
 }
 
-func (s *Simulation) simulate(t testing.TB, seed uint64) Report {
+func (s *Simulation) simulate(t testing.TB, seed uint64) (Report, []task.Lateness) {
 	t.Helper()
 	run := &Run{Seed: seed, Rand: rand.New(rand.NewPCG(seed, 0)), t: t}
 	run.handle = run.config.Handle()
@@ -162,7 +194,7 @@ func (s *Simulation) simulate(t testing.TB, seed uint64) Report {
 	c := result.Counters
 	return Report{Seed: seed, Hash: result.Report.Hash, Events: result.Report.Reached,
 		Processed: c.Processed, Late: c.Late, Expired: c.Expired, Dropped: c.Dropped,
-		Skipped: c.Skipped, DeadLettered: c.DeadLettered}
+		Skipped: c.Skipped, DeadLettered: c.DeadLettered}, result.Lateness
 }
 
 func (s *Simulation) configure(run *Run) (err error) {
@@ -201,7 +233,13 @@ func (s *Simulation) configure(run *Run) (err error) {
 // It asks a driver without records, so a conflict that depends on data shows only in the run.
 func plan(c *simulation.Config) error {
 	graphs := c.Graphs()
+	var deployed manifest.Topology
 	for _, g := range graphs {
+		running, err := g.Deploy(&deployed)
+		if err != nil {
+			return err
+		}
+		deployed = running.Describe()
 		for _, t := range g.Topics {
 			if t.IsPattern() && len(c.Partitions.Names(t)) == 0 {
 				return fmt.Errorf("no topic matches the pattern %q; call Produce for one, or list one in "+
@@ -234,7 +272,6 @@ func builder(field string, build func() *streams.Topology) func() (*graph.Graph,
 				"the same order:\n%v\n%v", field, previous, topology)
 		}
 		previous = topology
-		topology.PreferOrder() // the application may be deployed, and simulated time is cheap
 		return graph.Of(topology).Build()
 	}
 }

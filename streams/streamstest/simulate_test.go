@@ -158,6 +158,81 @@ func TestSimulateEndsDespitePeriodicTimers(t *testing.T) {
 	streamstest.Simulate(t, s)
 }
 
+func TestSimulateFailsIfMostRecordsOfAStepAreLate(t *testing.T) {
+	// Each second click is filtered out. Of the others, the first lateFrom are in time order.
+	simulation := func(lateFrom int64) streamstest.Simulation {
+		s := simulateClicks(func(clicks clickStream) countStream {
+			kept := clicks.Filter(func(_, page string) bool { return page == "0" })
+			streams.WindowedBy(kept.GroupByKey(), streams.TumblingWindows(time.Second)).Count("seconds")
+			return countInStore(clicks)
+		})
+		s.Seeds, s.Brokers, s.Instances = 1, 1, 1
+		s.Input = func(run *streamstest.Run) {
+			for i := range int64(40) {
+				click := streams.Record[string, string]{Key: "user", Value: fmt.Sprint(i % 2)}
+				click.Time = time.Unix(1, 0)
+				if i/2 < lateFrom {
+					click.Time = time.Unix(100+i, 0)
+				}
+				streamstest.Produce(run, "clicks", streams.String, streams.String, click)
+			}
+		}
+		return s
+	}
+	s := simulation(5)
+	expectPrinted(t, s, "15 of 20 records were late", "simulate_test.go", "Simulation.AllowLate")
+	s.AllowLate = true
+	streamstest.Simulate(t, s)
+	streamstest.Simulate(t, simulation(15))
+}
+
+func TestTestsRefuseWhatRunRefuses(t *testing.T) {
+	from := func(t *streams.Topology, topic string) clickStream {
+		return streams.From(t, topic, streams.String, streams.String)
+	}
+	// Each input waits for the table of the other.
+	crossed := func() *streams.Topology {
+		t := streams.NewTopology("clicks")
+		clicks, rows := from(t, "clicks"), from(t, "rows")
+		first := func(value string, _ *string) string { return value }
+		streams.LeftJoinTable(clicks, rows.Repartition("rows", 0).ToTable("rows"), "a", first)
+		streams.LeftJoinTable(rows, clicks.Repartition("clicks", 0).ToTable("clicks"), "b", first)
+		return t
+	}
+	const refusal = "call Topology.PreferOrder"
+	s := simulateClicks(countInStore)
+	s.Upgrade = crossed
+	expectPrinted(t, s, refusal)
+	d := streamstest.NewDriver(t, s.Topology(), streamstest.DriverConfig{})
+	if err := d.TryUpgrade(crossed()); !strings.Contains(fmt.Sprint(err), refusal) {
+		t.Errorf("TryUpgrade returns %v", err)
+	}
+	s.Topology, s.Upgrade = crossed, nil
+	expectPrinted(t, s, refusal)
+
+	expectRefusal := func(topology *streams.Topology, want string) {
+		r := &transcript{TB: t}
+		config := streamstest.DriverConfig{Partitions: map[string]int32{"clicks": 1}}
+		var running sync.WaitGroup
+		running.Go(func() { streamstest.NewDriver(r, topology, config) })
+		running.Wait()
+		if !strings.Contains(r.text, want) {
+			t.Errorf("the driver prints %q, want %q", r.text, want)
+		}
+	}
+	expectRefusal(crossed(), refusal)
+	patterns := streams.NewTopology("patterns")
+	for _, pattern := range []string{"cl.*", ".*ks"} {
+		streams.FromPattern(patterns, pattern, streams.String, streams.String).Peek(func(_, _ string) {})
+	}
+	expectRefusal(patterns, "narrow one of the patterns")
+
+	// A deployed application keeps its loops.
+	accepted := crossed()
+	accepted.PreferOrder()
+	streamstest.NewDriver(t, accepted, streamstest.DriverConfig{}).Upgrade(crossed())
+}
+
 func TestSimulateRejectsMistakes(t *testing.T) {
 	type simulation = *streamstest.Simulation
 	for want, edit := range map[string]func(simulation){

@@ -60,6 +60,11 @@ func (d *Driver) plan(g *graph.Graph) (c catalog, exclusive bool, err error) {
 	for _, topic := range declaredTopics(g, d.config.Policy) {
 		c.create(topic, 1)
 	}
+	for _, topic := range sortedKeys(c.counts) {
+		if err := g.CheckPatterns(topic); err != nil {
+			return c, false, err
+		}
+	}
 	instance := manifest.Instance{Application: g.Application, Topology: g.Describe(),
 		Declarations: g.Declarations, Deploys: true}
 	for {

@@ -55,6 +55,13 @@ func (g *Graph) Unsplit() *Graph {
 	return unsplit.Continuing(&manifest.Topology{})
 }
 
+// Deploy returns the variant of g that continues a deployment, or the reason why it must not run.
+// The engine and package streamstest both call it, so that a test accepts no more than production.
+func (g *Graph) Deploy(deployed *manifest.Topology) (*Graph, error) {
+	g = g.Continuing(deployed)
+	return g, g.CheckLoops(deployed)
+}
+
 // CheckLoops rejects loops that are not deployed yet, unless the user has accepted them.
 func (g *Graph) CheckLoops(deployed *manifest.Topology) error {
 	loops := g.loops()

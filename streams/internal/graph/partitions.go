@@ -31,6 +31,16 @@ func (p Partitions) Names(t *Topic) []string {
 	return filter(slices.Sorted(maps.Keys(p)), t.Matches)
 }
 
+// CheckPatterns rejects a topic that matches several patterns.
+func (g *Graph) CheckPatterns(name string) error {
+	matching := filter(g.Topics, func(t *Topic) bool { return t.IsPattern() && t.Matches(name) })
+	if len(matching) > 1 {
+		return fmt.Errorf("topic %q matches both %q and %q; narrow one of the patterns",
+			name, matching[0].Name, matching[1].Name)
+	}
+	return nil
+}
+
 // Resolve returns a copy of known with the partition counts of the repartition and changelog topics
 // added. The map known must include the user's source topics. Resolve fails if co-partitioned
 // topics have different counts.

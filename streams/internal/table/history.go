@@ -87,12 +87,14 @@ func (h *history) at(key []byte, time int64) (v version) {
 	v.data, v.start, v.present = h.rows.Get(key)
 	v.end = noEnd
 	if v.present && v.start <= time {
+		h.op.CountOnTime()
 		return v
 	}
 	if time < h.horizon() {
 		h.op.CountLate()
 		return version{}
 	}
+	h.op.CountOnTime()
 	h.from = appendVersionKey(h.from[:0], key, time+1)
 	h.to = appendVersionKey(h.to[:0], key, noEnd)
 	h.ended.Range(h.from, h.to, func(_, value []byte, end int64) bool {
@@ -119,6 +121,7 @@ func (h *history) add(key, data []byte, time int64) outcome {
 		h.op.CountLate()
 		return late
 	}
+	h.op.CountOnTime()
 	// As in Kafka Streams, only the table's own updates advance its horizon, so a stream that is
 	// ahead of the table does not make them late.
 	observed := h.op.Observed(time, horizon+h.retentionMillis)

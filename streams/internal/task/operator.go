@@ -20,6 +20,8 @@ type Operator struct {
 	closer  *closer
 	holders []func() int64
 	awaited []*int64 // see awaitStreamTime
+
+	late, onTime int64 // see Task.Lateness
 }
 
 type hooks struct {
@@ -176,12 +178,32 @@ func (o *Operator) WritesDeadLetters() bool { return o.task.output.deadLetters !
 
 // CountLate counts a record whose window had closed, or that predates a table's history.
 func (o *Operator) CountLate() {
-	o.task.counters.Late++
+	o.CountLateEmitted()
 	o.task.dropsLate = true
 }
 
 // CountLateEmitted is CountLate for a record that is passed on, and so needs no warning.
-func (o *Operator) CountLateEmitted() { o.task.counters.Late++ }
+func (o *Operator) CountLateEmitted() {
+	o.late++
+	o.task.counters.Late++
+}
+
+// CountOnTime counts a record that could have been late, but was not.
+func (o *Operator) CountOnTime() { o.onTime++ }
+
+// Lateness counts the records whose time one node has checked, even in steps that were undone.
+type Lateness struct {
+	Node         *graph.Node
+	Late, OnTime int64
+}
+
+// Lateness returns the counts of each of the task's nodes.
+func (t *Task) Lateness() (all []Lateness) {
+	for _, o := range t.operators {
+		all = append(all, Lateness{o.node, o.late, o.onTime})
+	}
+	return all
+}
 
 // CountDropped counts a record that was dropped because of a null key or value.
 func (o *Operator) CountDropped() { o.task.counters.Dropped++ }

@@ -25,12 +25,8 @@ func (s Setup) checkSources(found *Set) error {
 		if found.Partitions[name] == 0 && !s.written(name) {
 			missing = append(missing, strconv.Quote(name))
 		}
-		reads := func(t *graph.Topic) bool { return t.IsPattern() && t.Matches(name) }
-		if i := slices.IndexFunc(s.Graph.Topics, reads); i >= 0 {
-			if j := slices.IndexFunc(s.Graph.Topics[i+1:], reads); j >= 0 {
-				return fmt.Errorf("%w: topic %q matches both %q and %q; narrow one of the patterns",
-					gateway.ErrInvalid, name, s.Graph.Topics[i].Name, s.Graph.Topics[i+1+j].Name)
-			}
+		if err := s.Graph.CheckPatterns(name); err != nil {
+			return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
 		}
 	}
 	if len(missing) > 0 {

@@ -42,8 +42,8 @@ func (s Setup) variant(last *manifest.Manifest) (*graph.Graph, error) {
 }
 
 func (s Setup) continuing(deployed *manifest.Topology) (*graph.Graph, error) {
-	g := s.Graph.Continuing(deployed)
-	if err := g.CheckLoops(deployed); err != nil {
+	g, err := s.Graph.Deploy(deployed)
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
 	}
 	return g, nil

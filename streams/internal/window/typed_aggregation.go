@@ -111,9 +111,13 @@ func (a *accumulator[K, V, A, W]) process(r flow.Record[K, V]) {
 	}
 	a.record = r
 	late, err := a.aggregation.Process(a.keys.Encode(r.Key), r.Time)
-	emits := late && a.emitLate != nil
-	report(a.op, late && !emits, err)
-	if emits {
+	report(a.op, err)
+	switch {
+	case !late:
+		a.op.CountOnTime()
+	case a.emitLate == nil:
+		a.op.CountLate()
+	default:
 		a.op.CountLateEmitted()
 		a.emitLate(r)
 	}
@@ -121,7 +125,7 @@ func (a *accumulator[K, V, A, W]) process(r flow.Record[K, V]) {
 
 func (a *accumulator[K, V, A, W]) advance(time int64) {
 	a.record = flow.Record[K, V]{}
-	report(a.op, false, a.aggregation.Advance(time))
+	report(a.op, a.aggregation.Advance(time))
 }
 
 // Load implements Accumulator.

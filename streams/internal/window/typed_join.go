@@ -30,12 +30,12 @@ func (d TypedJoin[K, L, R, V]) Open(
 	j.join.limit = op.Observed
 	op.OnIdle(func(time int64) {
 		j.headers = nil
-		report(op, false, j.join.Advance(time))
+		report(op, j.join.Advance(time))
 	})
 	if d.Spec.Outer[Left] {
 		j.join.follow(op, joined, j.join.closes, func(time int64) {
 			j.headers = nil
-			report(op, false, j.join.closeUntil(time))
+			report(op, j.join.closeUntil(time))
 		})
 	}
 	left := func(r flow.Record[K, L]) {
@@ -74,7 +74,12 @@ func (j *joiner[K, L, R, V]) process(side Side, value []byte) {
 		j.op.CountDropped()
 	}
 	late, err := j.join.Process(side, j.keys.EncodeNullable(j.key, j.nullKey), value, j.time)
-	report(j.op, late, err)
+	report(j.op, err)
+	if late {
+		j.op.CountLate()
+	} else {
+		j.op.CountOnTime()
+	}
 }
 
 // Matched implements Joiner.
@@ -115,15 +120,12 @@ func (j *joiner[K, L, R, V]) forward(key K, nullKey bool, left *L, right *R, tim
 	})
 }
 
-// report passes the outcome of a step to the task.
-func report(op *task.Operator, late bool, err error) {
+// report passes the error of a step to the task.
+func report(op *task.Operator, err error) {
 	if err != nil {
 		if errors.Is(err, ErrLayout) {
 			op.Stop(err)
 		}
 		op.Fail(err)
-	}
-	if late {
-		op.CountLate()
 	}
 }

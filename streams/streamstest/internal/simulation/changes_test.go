@@ -21,6 +21,7 @@ type (
 func version(parts ...part) func() *streams.Topology {
 	return func() *streams.Topology {
 		t := streams.NewTopology("app")
+		t.PreferOrder()
 		for _, add := range parts {
 			add(t)
 		}

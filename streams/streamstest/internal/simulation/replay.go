@@ -99,13 +99,6 @@ func (r *replay) open() error {
 	return nil
 }
 
-func (r *replay) counters() (sum task.Counters) {
-	for _, t := range r.all {
-		sum.Add(t.Counters())
-	}
-	return sum
-}
-
 // commit replays and checks one transaction.
 func (r *replay) commit(c *testbed.Commit) (f *Failure) {
 	r.unmatched = maps.Clone(c.Records)

@@ -54,8 +54,9 @@ type Result struct {
 	Shape   string          // describes the configuration that the seed chose
 	Failure *Failure        // nil if all checks passed
 	Records testbed.Records // the committed records of all topics, with an entry for each partition
-	// Counters cover the committed steps.
+	// Counters and Lateness cover the committed steps.
 	Counters task.Counters
+	Lateness []task.Lateness
 }
 
 type run struct {
@@ -71,6 +72,7 @@ type run struct {
 	// firstOffsets has the lowest offset at which any process has started each input.
 	firstOffsets map[logID]int64
 	counters     task.Counters
+	lateness     []task.Lateness
 }
 
 // Run simulates and checks one seed.
@@ -101,6 +103,7 @@ func Run(c Config) Result {
 	for _, l := range r.logs() {
 		result.Records[l.TopicPartition] = r.bed.Records(l.TopicPartition)
 	}
+	result.Lateness = r.lateness
 	if result.Report, result.Counters = r.bed.Close(), r.counters; result.Report.Failure != nil {
 		result.Failure = r.bedFailure(result.Report.Failure)
 	}
@@ -166,6 +169,9 @@ func (r *run) finish() *Failure {
 	if f != nil {
 		return f
 	}
-	r.counters = replay.counters()
+	for _, t := range replay.all {
+		r.counters.Add(t.Counters())
+		r.lateness = append(r.lateness, t.Lateness()...)
+	}
 	return cmp.Or(replay.checkCopies(copies), r.failure, stall)
 }

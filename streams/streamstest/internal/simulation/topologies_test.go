@@ -57,11 +57,13 @@ func newFamily(name string, build func(*streams.Topology), topics ...string) fam
 	return family{name, streamstest.Simulation{
 		Topology: func() *streams.Topology {
 			t := streams.NewTopology(name)
+			t.PreferOrder() // loops are part of the campaign
 			build(t)
 			return t
 		},
-		Input: func(run *streamstest.Run) { numbers(run, topics) },
-		Idle:  500 * ms,
+		Input:     func(run *streamstest.Run) { numbers(run, topics) },
+		AllowLate: true, // a single seed may have mostly late records
+		Idle:      500 * ms,
 	}, nil}
 }
 
