@@ -42,7 +42,8 @@ func Retrying(ctx context.Context, buggy bool, options ...kgo.Opt) error {
 	if buggy {
 		options = append(options, kgo.DisableIdempotentWrite())
 	}
-	client, err := kgo.NewClient(append(options, kgo.ConsumeTopics("orders"))...)
+	client, err := kgo.NewClient(append(options, kgo.ConsumeTopics("orders"),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	if err != nil {
 		return err
 	}

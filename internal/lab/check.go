@@ -58,12 +58,13 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if err := r.feed(ctx, plan, test); err != nil {
 		return err
 	}
-	// These two errors do not end the check, because a violation takes precedence.
+	// The errors with a name do not end the check, because a violation takes precedence.
 	unexposed := r.Do(func() error { return r.checkExposure(test) })
 	unrecovered := r.awaitRecovery(ctx, plan, test, instances)
 	if err := test.Drain(ctx); err != nil {
 		return err
 	}
+	hung := r.awaitLiveness(ctx, plan, instances)
 	r.Cluster.Do(func() { test.noteActivity(instances, r.failingInstance()) })
 	// A clean shutdown flushes any output that the application has buffered.
 	if err := r.StopApps(ctx); err != nil {
@@ -72,7 +73,7 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if err := r.Cluster.Wait(ctx, markerWait, nil); err != nil {
 		return err
 	}
-	return cmp.Or(r.judge(ctx, test, user), unrecovered, unexposed)
+	return cmp.Or(r.judge(ctx, test, user), unrecovered, hung, unexposed)
 }
 
 // judge checks the result of an application that has stopped.
@@ -95,7 +96,7 @@ func (r *Run) judge(ctx context.Context, test *pipelineTest, user UserCheck) err
 	}
 	return r.Do(func() (err error) {
 		r.warning, err = test.checkCommits()
-		return err
+		return cmp.Or(err, test.checkAborted())
 	})
 }
 

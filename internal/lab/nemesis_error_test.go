@@ -82,7 +82,7 @@ func TestErrorReachesAnIdleFetchSession(t *testing.T) {
 }
 
 // copier is a Program that reads and writes the topic "t". After an error it gives up, but does
-// not exit. It closes its client only after TOPIC_AUTHORIZATION_FAILED.
+// not exit.
 type copier struct {
 	ctx    context.Context
 	cancel func()
@@ -99,10 +99,6 @@ func (c copier) run(cluster *bridge.Cluster, p *bridge.Process) {
 			err = cluster.Wait(c.ctx, 100*time.Millisecond, nil)
 		}
 	}
-	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
-		client.PauseFetchTopics("t")
-		<-c.ctx.Done()
-	}
 }
 
 func (c copier) Kill()                 { c.cancel() }
@@ -110,13 +106,10 @@ func (c copier) Terminate()            { c.cancel() }
 func (c copier) Pause(bool)            {}
 func (c copier) Exited() (bool, error) { return c.ctx.Err() != nil, nil }
 
-// runCopier returns the events of a copier that has faults for 20 seconds, and the faults.
-func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (string, []Fault) {
-	var events strings.Builder
-	var script []Fault
+// runCopier returns the faults that a copier has in 20 seconds.
+func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (script []Fault) {
 	synctest.Test(t, func(t *testing.T) {
-		r := suite.Must(Start(Config{Cluster: bridge.Config{Seed: seed, Nodes: 1}, Faults: faults,
-			OnEvent: func(e bridge.Event) { events.WriteString(e.String() + "\n") }}))
+		r := suite.Must(Start(Config{Cluster: bridge.Config{Seed: seed, Nodes: 1}, Faults: faults}))
 		suite.NoError(t, r.Cluster.CreateTopic(t.Context(), "t", 1))
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -132,27 +125,7 @@ func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (st
 		suite.NoError(t, r.Cluster.Wait(t.Context(), 20*time.Second, nil))
 		script = r.Close(nil).Script
 	})
-	return events.String(), script
-}
-
-func TestServiceThatGivesUpIsRestarted(t *testing.T) {
-	for _, c := range []struct {
-		code   string
-		finite bool
-		starts int
-		reason string
-	}{
-		{code: "TOPIC_AUTHORIZATION_FAILED", starts: 2, reason: "has had no connection for 2s"},
-		{code: "INVALID_RECORD", starts: 2, reason: "has sent no request for 6s"},
-		{code: "TOPIC_AUTHORIZATION_FAILED", finite: true, starts: 1},
-		{code: "NOT_ENOUGH_REPLICAS", starts: 1},
-	} {
-		fault := suite.Must(ParseFault("error app before produce with " + c.code))
-		events, _ := runCopier(t, 1, NemesisConfig{Script: []Fault{fault}}, c.finite)
-		if strings.Count(events, "starts\n") != c.starts || !strings.Contains(events, c.reason) {
-			t.Errorf("%+v: the events are:\n%s", c, events)
-		}
-	}
+	return script
 }
 
 func TestOnlyServicesWithAppFaultsHaveRejections(t *testing.T) {
@@ -164,7 +137,7 @@ func TestOnlyServicesWithAppFaultsHaveRejections(t *testing.T) {
 		{classes: AppFaults, finite: true},
 		{classes: NetworkFaults | BrokerFaults},
 	} {
-		_, script := runCopier(t, 1, NemesisConfig{Classes: c.classes}, c.finite)
+		script := runCopier(t, 1, NemesisConfig{Classes: c.classes}, c.finite)
 		rejects := slices.ContainsFunc(script, func(f Fault) bool { return f.Kind == faultspec.Error })
 		if rejects != c.want {
 			t.Errorf("%+v: the faults are %v", c, script)
@@ -173,7 +146,7 @@ func TestOnlyServicesWithAppFaultsHaveRejections(t *testing.T) {
 }
 
 func TestEvenSeedStartsWithACrash(t *testing.T) {
-	_, script := runCopier(t, 2, NemesisConfig{Classes: AppFaults}, false)
+	script := runCopier(t, 2, NemesisConfig{Classes: AppFaults}, false)
 	if f := script[0]; !strings.HasPrefix(f.String(), "kill app after fetch") || f.In > time.Second/4 {
 		t.Errorf("the faults are %v", script)
 	}

@@ -140,9 +140,7 @@ func startPipelineTest(ctx context.Context, c *bridge.Cluster, plan *PipelinePla
 		if len(all.next) > 0 {
 			return fmt.Errorf("%s must be empty before a check", strings.Join(plan.Topics(), " and "))
 		}
-		if err := t.distribute(all.partitions); err != nil {
-			return err
-		}
+		t.distribute(all.partitions)
 		t.tracker = track(t, isApp)
 		return t.initProducers(cl)
 	})
@@ -159,19 +157,19 @@ func newPipelineTest(plan *PipelinePlan, c *bridge.Cluster) *pipelineTest {
 }
 
 // distribute creates the partitions and fills them. counts has their number for each topic.
-func (t *pipelineTest) distribute(counts map[string]int32) error {
+func (t *pipelineTest) distribute(counts map[string]int32) {
 	for _, topic := range t.plan.Inputs {
 		for number := range counts[topic] {
 			p := &inputPartition{topicPartition: topicPartition{topic, number}}
 			t.partitions = append(t.partitions, p)
 		}
 	}
-	return t.assign()
+	t.assign()
 }
 
 // assign assigns the records to partitions as Java's producer does, and chooses those to abort. It
 // can be repeated until Feed.
-func (t *pipelineTest) assign() error {
+func (t *pipelineTest) assign() {
 	byTopic := map[string][]*inputPartition{}
 	for _, p := range t.partitions {
 		p.inputs = nil
@@ -190,7 +188,7 @@ func (t *pipelineTest) assign() error {
 	}
 	t.expected = len(t.inputs)
 	if t.plan.Transactions != AbortedTransactions {
-		return nil
+		return
 	}
 	for _, p := range t.partitions {
 		// The last record of a partition shows that the application has finished, so it commits.
@@ -199,10 +197,6 @@ func (t *pipelineTest) assign() error {
 			t.expected--
 		}
 	}
-	if t.expected == len(t.inputs) {
-		return errors.New("the input has too few records to abort any; a partition needs at least 3")
-	}
-	return nil
 }
 
 // useCodec encodes the input, and decodes all records from now on. The encoded keys select the
@@ -219,9 +213,7 @@ func (t *pipelineTest) useCodec(ctx context.Context, codec Codec) error {
 			in.id = plan.records[i].id
 			in.stored = stored[i]
 		}
-		if err := t.assign(); err != nil {
-			return err
-		}
+		t.assign()
 		return t.initProducers(cl)
 	})
 }

@@ -61,7 +61,7 @@ type PipelineConfig struct {
 	// 10 for each second. They share Keys keys, unless that is 0.
 	Records     [][]Record
 	Count, Keys int
-	// Transactions defaults to CommittedTransactions.
+	// Transactions defaults to CommittedTransactions, or to AbortedTransactions with ExactlyOnce.
 	Transactions Transactions
 	// Match says where a record has its ID: "key", "value", "header:NAME" or "json:PATH". The form
 	// "INPUT=OUTPUT" has one place for each side. Generated records have the ID in the header "id",
@@ -106,6 +106,11 @@ func NewPipelinePlan(c PipelineConfig) (*PipelinePlan, error) {
 		return nil, errors.New("a guarantee and an order apply only to the built-in check")
 	}
 	c.Partitions = cmp.Or(c.Partitions, DefaultPartitions)
+	if c.Expect == ExactlyOnce {
+		// An upstream application that retries a transaction writes its records again, so a consumer
+		// of the aborted copies has duplicates.
+		c.Transactions = cmp.Or(c.Transactions, AbortedTransactions)
+	}
 	c.Transactions = cmp.Or(c.Transactions, CommittedTransactions)
 	c.Expect = cmp.Or(c.Expect, AtLeastOnce)
 	c.Duration = cmp.Or(c.Duration, DefaultDuration)

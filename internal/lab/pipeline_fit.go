@@ -47,6 +47,10 @@ func (t *pipelineTest) checkFit(out *scan, lost []*input) error {
 		return misfit("it writes several outputs for record %.80q, which it has fetched only once",
 			fannedOut[0].id)
 	}
+	if len(fannedOut) > out.distinct/2 && lost == nil {
+		return misfit("it writes several outputs for %s, so one would hide the loss of another",
+			t.share(len(fannedOut)))
+	}
 	return nil
 }
 

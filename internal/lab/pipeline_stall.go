@@ -1,26 +1,57 @@
 package lab
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-
-	"odradek/core/kafka"
+	"time"
 )
+
+// silenceMin is the least time for which a consumer must be silent to count as hung. It exceeds the
+// clients' default heartbeat intervals.
+const silenceMin = 10 * time.Second
+
+// awaitLiveness returns an error if a process has stopped consuming, but has not exited. By
+// default, Kafka Streams and KafkaJS do that after a non-retriable error. No service manager would
+// restart it, and the other instances would hide it by taking over its partitions.
+//
+// The input has been drained, so even a slow consumer is polling again. One that is backing off or
+// shutting down gets the whole timeout. A process that has never consumed may be a standby.
+func (r *Run) awaitLiveness(ctx context.Context, plan *PipelinePlan, instances []*Instance) error {
+	limit := max(plan.Timeout, silenceMin)
+	var drainedAt time.Duration
+	r.Cluster.Do(func() { drainedAt = r.Cluster.Now() })
+	var hang error
+	err := r.Cluster.Await(ctx, 0, func() bool {
+		silent := false
+		for _, i := range instances {
+			last, consumes := i.Process.LastConsumed()
+			if !i.Running() || !consumes || last >= drainedAt {
+				continue
+			}
+			silent = true
+			if r.Cluster.Now()-max(last, r.healedAt) >= limit {
+				hang = fmt.Errorf("%s hangs: it has neither consumed nor exited for %v after the faults "+
+					"had ended\n%s\nExit after an error that ends the consumer. If it resumes later, raise "+
+					"--timeout, or Timeout in a Go test.", i.Name, limit, i.activity())
+				return true
+			}
+		}
+		return !silent
+	})
+	return cmp.Or(err, hang)
+}
 
 // noteActivity records what each running instance is doing, before a shutdown ends it. failing is
 // an instance that keeps exiting, or nil.
 func (t *pipelineTest) noteActivity(instances []*Instance, failing *Instance) {
 	for _, i := range instances {
-		if !i.Running() {
-			continue
+		if i.Running() {
+			t.activity = append(t.activity, i.activity())
 		}
-		text := i.Name + " " + i.Process.Activity()
-		if code := i.Process.InjectedError; code != kafka.None {
-			text += fmt.Sprintf("; a fault has sent it %v", code)
-		}
-		t.activity = append(t.activity, text)
 	}
 	if failing != nil {
 		t.activity = append(t.activity, failing.ExitSummary())

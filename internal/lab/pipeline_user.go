@@ -114,6 +114,19 @@ func (t *pipelineTest) checkIsolation() error {
 	return v
 }
 
+// checkAborted returns an error if the input was too short for an aborted record, and the
+// application would have received one.
+func (t *pipelineTest) checkAborted() error {
+	if t.plan.Transactions != AbortedTransactions || t.expected < len(t.inputs) {
+		return nil
+	}
+	if slices.ContainsFunc(t.inputs, func(in *input) bool { return in.fetches > 0 && !in.isolated }) {
+		return errors.New("the application would receive aborted records, but no partition has the 3 " +
+			"records that are needed to abort one; set isolation.level=read_committed")
+	}
+	return nil
+}
+
 // recordName matches the documented form in which a check names a record.
 var recordName = regexp.MustCompile(`(?i)\brecord[ :=]+("[^"\n]*"|'[^'\n]*'|\S+)`)
 

@@ -26,7 +26,7 @@ func fourInputs(c PipelineConfig) *pipelineTest {
 	}
 	empty := cluster.New(sim.New(sim.Config{}), invariants.Config{})
 	t := newPipelineTest(suite.Must(NewPipelinePlan(c)), &bridge.Cluster{Cluster: empty})
-	suite.MustSucceed(t.distribute(map[string]int32{"in": 1}))
+	t.distribute(map[string]int32{"in": 1})
 	t.tracker = newTracker(t)
 	t.tracker.disturbed = true
 	return t
@@ -73,7 +73,8 @@ func batchOf(word string, offset kafka.Offset) batch.Batch {
 }
 
 func TestVerdicts(t *testing.T) {
-	once, ordered := PipelineConfig{Expect: ExactlyOnce}, PipelineConfig{Ordered: true}
+	once := PipelineConfig{Expect: ExactlyOnce, Transactions: CommittedTransactions}
+	ordered := PipelineConfig{Ordered: true}
 	aborted := PipelineConfig{Transactions: AbortedTransactions}
 	for _, c := range []struct {
 		config PipelineConfig
@@ -93,6 +94,8 @@ func TestVerdicts(t *testing.T) {
 		{PipelineConfig{}, "a1 a2 b1 b2 | rejected: a1 a2 b1", "does not fit", ""},
 		{aborted, "a1 b1 b2", "<nil>", ""},
 		{aborted, "a1 a2 b1 b2", "read-committed is violated: 1 of 1 aborted", "a2"},
+		{PipelineConfig{Expect: ExactlyOnce}, "a1 a2 b1 b2", "read-committed is violated", "a2"},
+		{PipelineConfig{Expect: ExactlyOnce}, "a1 b1 b2", "<nil>", ""},
 		{once, "a1 a2 b1 b2 | rejected: b1", "duplicates for 1 of 4", "b1"},
 		{ordered, "a2 b1 b2 | rejected: a1", "<nil>", ""},
 		{once, "X:a1 X:abort X:a1 X:a2 X:commit Y:b1 b1 b2", "<nil>", ""},

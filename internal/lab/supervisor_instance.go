@@ -16,10 +16,6 @@ const (
 	lingerTime = 50 * time.Millisecond
 	// gracePeriod is how long a process may take to shut down before it is killed.
 	gracePeriod = 10 * time.Second
-	// After an injected error, a service may have no connection for unconnectedMax, and send nothing
-	// for silenceMax. The latter exceeds the default heartbeat intervals.
-	unconnectedMax = 2 * time.Second
-	silenceMax     = 6 * time.Second
 )
 
 // Instance is one copy of an application, across its restarts.
@@ -49,9 +45,6 @@ type Instance struct {
 	exitedAt time.Duration
 	// failedAt is the time of LastErr.
 	failedAt time.Duration
-	// exemptAt is when probeLiveness last did not apply. connectedAt is that time, or when the process
-	// last had a connection.
-	exemptAt, connectedAt time.Duration
 }
 
 // Running reports whether the instance has a process that has not been told to end.
@@ -76,6 +69,15 @@ func (i *Instance) ExitSummary() string {
 		return fmt.Sprintf("%s exited %s without an error", i.Name, times)
 	}
 	return fmt.Sprintf("%s exited %s with: %v", i.Name, times, i.LastErr)
+}
+
+// activity says what a running instance is doing, in a sentence that begins with its name.
+func (i *Instance) activity() string {
+	text := i.Name + " " + i.Process.Activity()
+	if code := i.Process.InjectedError; code != kafka.None {
+		text += fmt.Sprintf("; a fault has sent it %v", code)
+	}
+	return text
 }
 
 // Kill crashes the current process.
@@ -125,8 +127,6 @@ func (i *Instance) tick() {
 		} else if i.killAt > 0 && now >= i.killAt {
 			i.emit(bridge.Exit, fmt.Sprintf("is killed: it has not shut down within %v", gracePeriod))
 			i.Kill()
-		} else if i.Running() && !i.app.Finite {
-			i.probeLiveness(now)
 		}
 		return
 	}
@@ -136,32 +136,6 @@ func (i *Instance) tick() {
 	if now >= i.exitedAt+restartDelay && i.downs == 0 && !i.Finished {
 		_ = i.launch() // recorded as an exit, and retried
 	}
-}
-
-// probeLiveness restarts a service that has given up after an injected error, but has not exited.
-// By default, Kafka Streams closes all its clients, and KafkaJS stops its consumer.
-func (i *Instance) probeLiveness(now time.Duration) {
-	p := i.Process
-	if p.InjectedError == kafka.None || p.Paused() {
-		i.connectedAt = now
-		i.exemptAt = now
-		return
-	}
-	if p.HasConnection() {
-		i.connectedAt = now
-	}
-	var symptom string
-	switch {
-	case now-i.connectedAt >= unconnectedMax:
-		symptom = fmt.Sprint("has had no connection for ", unconnectedMax)
-	case now-i.exemptAt >= silenceMax && p.Silent(silenceMax):
-		symptom = fmt.Sprint("has sent no request for ", silenceMax)
-	default:
-		return
-	}
-	i.emit(bridge.Exit, fmt.Sprintf("is stopped for a restart: it has received %v, and %s",
-		p.InjectedError, symptom))
-	i.Terminate()
 }
 
 func (i *Instance) launch() error {

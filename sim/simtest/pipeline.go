@@ -93,7 +93,7 @@ type Pipeline struct {
 	Records     []Record
 	RecordsOf   map[string][]Record
 	Count, Keys int
-	// Transactions defaults to CommittedTransactions.
+	// Transactions defaults to CommittedTransactions, or to AbortedTransactions with ExactlyOnce.
 	Transactions Transactions
 	// Partitions applies to the topics that are created. The default is 3.
 	Partitions int

@@ -107,6 +107,7 @@ func TestCheck(t *testing.T) {
 			f := Find(t, once(c.fault), func(cluster *Cluster) error {
 				p := copier(c.savesFirst)
 				p.Expect = c.expect
+				p.Transactions = CommittedTransactions
 				p.Match = "header:order"
 				for _, id := range []string{"a", "b", "c"} {
 					p.Records = append(p.Records, Record{Headers: map[string]string{"order": id}})

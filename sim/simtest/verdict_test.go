@@ -61,6 +61,7 @@ func withHelper(helper func(in *Instance, restarted bool) error) Pipeline {
 	p := copier(false)
 	p.Instances = 2
 	p.Expect = ExactlyOnce
+	p.Transactions = CommittedTransactions
 	p.Timeout = 20 * time.Second
 	copies := p.App
 	var started atomic.Bool
@@ -153,6 +154,58 @@ func TestInstanceThatCannotRestart(t *testing.T) {
 			return nil
 		}))
 	})
+}
+
+// The other instance does all the work, so no output is missing.
+func TestHangOfOneInstance(t *testing.T) {
+	// afterAPause has a second instance that consumes, falls silent, and then calls next.
+	afterAPause := func(pause time.Duration, next func(*Instance) error) func(*Cluster) error {
+		return func(c *Cluster) error {
+			return c.Check(withHelper(func(in *Instance, restarted bool) error {
+				if restarted {
+					return nil
+				}
+				_, _ = fetch(in, 0)
+				elapse(pause)
+				return next(in)
+			}))
+		}
+	}
+	repeats := func(request func(*Instance)) func(*Instance) error {
+		return func(in *Instance) error {
+			for !in.Crashed() {
+				request(in)
+				elapse(3 * time.Second)
+			}
+			return nil
+		}
+	}
+	hangs := func(*Instance) error { return nil }
+	expectVerdict(t, faultless, lab.Inconclusive, "app-2 hangs", afterAPause(0, hangs))
+	checksHealth := repeats(func(in *Instance) { _ = ping(in) })
+	expectVerdict(t, faultless, lab.Inconclusive, "app-2 hangs", afterAPause(0, checksHealth))
+
+	exits := func(*Instance) error { return errors.New("shut down slowly") }
+	Run(t, faultless, afterAPause(18*time.Second, exits))
+	resumes := repeats(func(in *Instance) { _, _ = fetch(in, 0) })
+	Run(t, faultless, afterAPause(18*time.Second, resumes))
+	Run(t, faultless, func(c *Cluster) error {
+		standsBy := func(*Instance, bool) error { return nil }
+		return c.Check(withHelper(standsBy))
+	})
+}
+
+func TestExactlyOnceExcludesAbortedRecords(t *testing.T) {
+	records := func(count int) func(*Cluster) error {
+		return func(c *Cluster) error {
+			p := copier(false) // it reads with read_uncommitted
+			p.Expect = ExactlyOnce
+			p.Count = count
+			return c.Check(p)
+		}
+	}
+	expectVerdict(t, faultless, lab.Fail, "read-committed is violated", records(10))
+	expectVerdict(t, faultless, lab.Inconclusive, "set isolation.level=read_committed", records(2))
 }
 
 // The first record is committed and overtaken, and waits in another topic for longer than Settle.

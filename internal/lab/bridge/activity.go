@@ -114,13 +114,32 @@ func (p *Process) Activity() string {
 		(now-last.sentAt)/time.Second)
 }
 
-// Silent reports whether a live process has no pending request, and has sent none for the given
-// time.
-func (p *Process) Silent(d time.Duration) bool {
+// consumerKeys are the APIs that show a working consumer, even one without partitions.
+var consumerKeys = []int16{
+	wire.KeyFetch, wire.KeyShareFetch, wire.KeyJoinGroup, wire.KeySyncGroup, wire.KeyHeartbeat,
+	wire.KeyConsumerGroupHeartbeat, wire.KeyShareGroupHeartbeat, wire.KeyStreamsGroupHeartbeat,
+}
+
+// LastConsumed returns when a live process last sent a consumer's request, or the current time
+// while one is pending. It returns false if there was none.
+func (p *Process) LastConsumed() (last time.Duration, consumes bool) {
 	c := p.cluster.Load()
-	isRecent := func(call *call) bool { return c.Now()-call.sentAt < d }
-	isWaiting := func(l *link) bool { return p.uses(l) && (l.conn == nil || len(l.pending) > 0) }
-	return !slices.ContainsFunc(p.calls, isRecent) && !slices.ContainsFunc(c.links, isWaiting)
+	if c == nil {
+		return 0, false
+	}
+	isConsuming := func(x *Exchange) bool { return slices.Contains(consumerKeys, x.key) }
+	for _, l := range c.links {
+		if p.uses(l) && slices.ContainsFunc(l.pending, isConsuming) {
+			return c.Now(), true
+		}
+	}
+	for _, call := range p.calls {
+		if slices.Contains(consumerKeys, call.key) {
+			last = max(last, call.sentAt)
+			consumes = true
+		}
+	}
+	return last, consumes
 }
 
 // oldestOverdue returns the oldest request whose response is overdue, or nil. A broker responds in

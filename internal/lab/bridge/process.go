@@ -114,12 +114,6 @@ func (p *Process) do(fn func(*Cluster)) {
 	})
 }
 
-// HasConnection reports whether a live process has a connection that is open or being opened.
-func (p *Process) HasConnection() bool {
-	c := p.cluster.Load()
-	return slices.ContainsFunc(c.links, p.uses) || slices.ContainsFunc(c.dials, p.uses)
-}
-
 func (p *Process) uses(l *link) bool { return l.process == p && l.open() }
 
 // Disconnect closes the connections of a live process.

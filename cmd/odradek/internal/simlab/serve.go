@@ -89,8 +89,7 @@ group sessions expire. power-loss applies only to brokers. Without a POINT, disc
 the target's client connections.
 
 error responds with a Kafka error code, once or for a duration, as in "error app before produce with
-NOT_ENOUGH_REPLICAS for 2s". With "after", the broker has handled the request all the same. A
-service that then falls silent without exiting is restarted.
+NOT_ENOUGH_REPLICAS for 2s". With "after", the broker has handled the request all the same.
 
 The HTTP API takes application/json, and responds with the status or with {"error":TEXT}:
 
@@ -101,8 +100,9 @@ The HTTP API takes application/json, and responds with the status or with {"erro
   POST /annotations    add {"text":TEXT} to the output and the timeline
 
 The exit status is 0 for a pass, 1 if the application fails or violates its guarantee, 2 for a usage
-error, 3 if the run is inconclusive (for example, the application or the cluster cannot start, or
-there is no progress), 4 for a bug in Odradek, and 130 if the test of a command is interrupted.
+error, 3 if the run is inconclusive (for example, the application or the cluster cannot start, there
+is no progress, or an instance hangs), 4 for a bug in Odradek, and 130 if the test of a command is
+interrupted.
 
 --json prints objects with a seed and a type: ready (bootstrap, api, registry), event (at_ms, kind,
 who, text) and result (verdict, rule, error, warning, record, story, counts, faults, simulated_ms,
@@ -222,8 +222,9 @@ func (o *serveOptions) registerInput() {
 	f.IntVar(&o.check.Keys, "keys", 0, "let the generated records share `N` keys, for an aggregation")
 	f.StringArrayVar(&o.recordsFiles, "records-file", nil,
 		"feed the lines of this `FILE`, or - for stdin; give one for each --input")
-	f.StringVar((*string)(&o.check.Transactions), "transactions", string(lab.CommittedTransactions),
-		"the `KIND` of transactions in the input: committed, none, or aborted to abort one record in 8")
+	f.StringVar((*string)(&o.check.Transactions), "transactions", "",
+		"the `KIND` of transactions in the input: committed, none, or aborted to abort one record in "+
+			"8 (default committed, or aborted with --expect exactly-once)")
 	f.IntVar(&o.check.Partitions, "partitions", lab.DefaultPartitions,
 		"create --input and --output with `N` partitions")
 	o.formatFlags = o.format.Register(f)

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	}
 	ctx := context.Background()
 	client := suite.Must(kgo.NewClient(kgo.MetadataMinAge(50*time.Millisecond),
-		kgo.FetchMaxWait(50*time.Millisecond),
+		kgo.FetchMaxWait(50*time.Millisecond), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.SeedBrokers(strings.Split(os.Getenv("ODRADEK_BOOTSTRAP"), ",")...)))
 	if os.Args[1] == "ping" {
 		suite.MustSucceed(client.Ping(ctx))

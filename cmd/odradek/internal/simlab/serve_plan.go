@@ -3,7 +3,6 @@ package simlab
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -36,10 +35,6 @@ func (s *serveSetup) parsePlan(ctx context.Context, c *cli.Console) error {
 	}
 	if s.plan, err = lab.NewPipelinePlan(config); err != nil {
 		return &cli.Error{Message: err.Error(), Hint: matchHint(config, err)}
-	}
-	if !config.UserCheck && config.Outputs == nil {
-		fmt.Fprintln(c.Err, "warning: without --output or --check, a pass shows only that the "+
-			"application consumes and commits its input")
 	}
 	// The topics exist before --setup runs.
 	for _, name := range s.plan.Topics() {

@@ -44,6 +44,8 @@ func (o *serveOptions) checkCombinations() error {
 		o.require(given("input"), "--input", "output", "check", "expect", "ordered", "match", "records",
 			"keys", "records-file", "transactions", "ignore-commits", "partitions", "settle"),
 		o.require(given("output"), "--output", "expect", "ordered"),
+		o.require(given("output") || given("check"),
+			"--output or --check; to test only consumption and commits, use --check true", "input"),
 		o.require(given("records-file"), "--records-file", o.formatFlags...),
 		o.require(given("seeds"), "--seeds", "jobs"),
 	)

@@ -8,7 +8,8 @@ import org.apache.kafka.streams.StreamsConfig;
 /**
  * Groups orders by the last digit of their IDs, through a repartition topic, and aggregates each
  * group to a list of IDs. Its argument is the processing.guarantee. The cache and the commit
- * interval have their defaults, and main is that of Kafka's tutorial.
+ * interval have their defaults, and main is that of Kafka's tutorial, except that it exits after
+ * an error.
  */
 public class Batches {
     public static void main(String[] args) {
@@ -30,6 +31,11 @@ public class Batches {
 
         KafkaStreams streams = new KafkaStreams(builder.build(), props);
         CountDownLatch latch = new CountDownLatch(1);
+        streams.setStateListener((state, previous) -> {
+            if (state == KafkaStreams.State.ERROR) {
+                latch.countDown();
+            }
+        });
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             streams.close();
             latch.countDown();
