@@ -228,9 +228,6 @@ func TestUnfitApplicationsAreNoViolations(t *testing.T) {
 	}{
 		{"filter", split(), Pipeline{}, "even without faults"},
 		{"fan-out", split("out", "out"), Pipeline{Expect: ExactlyOnce}, "several outputs for record"},
-		{"fan-out of all", service{handle: route(func(*kgo.Record) []string {
-			return []string{"out", "out"}
-		})}, Pipeline{}, "one would hide the loss of another"},
 		{"dead-letter topic", split("rejected"), Pipeline{}, "name it as another output"},
 		{"join", service{options: []kgo.Opt{kgo.ConsumeTopics("in", "more")},
 			handle: route(func(r *kgo.Record) []string {

@@ -208,6 +208,29 @@ func TestExactlyOnceExcludesAbortedRecords(t *testing.T) {
 	expectVerdict(t, faultless, lab.Inconclusive, "set isolation.level=read_committed", records(2))
 }
 
+func TestFanOutIsNotJudged(t *testing.T) {
+	expectVerdict(t, faultless, lab.Inconclusive, "hide the loss of another", func(c *Cluster) error {
+		p := copier(false)
+		p.App = func(ctx context.Context, in *Instance) error {
+			var next int64
+			for ctx.Err() == nil {
+				data, err := fetch(in, next)
+				if err != nil {
+					return err
+				}
+				if b, _, err := batch.Next(data); err == nil {
+					next = int64(b.NextOffset())
+					if err := errors.Join(produce(in, "out", b), produce(in, "out", b)); err != nil {
+						return err
+					}
+				}
+			}
+			return nil
+		}
+		return c.Check(p)
+	})
+}
+
 // The first record is committed and overtaken, and waits in another topic for longer than Settle.
 func TestLaterStageGetsTheTimeout(t *testing.T) {
 	Run(t, faultless, func(c *Cluster) error {

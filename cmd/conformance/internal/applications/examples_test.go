@@ -27,7 +27,7 @@ const (
 	// then separates two steps of a story.
 	then = `(?s:.*)`
 	// ends matches the end of a process. The examples do not handle SIGTERM, so that is a crash too.
-	ends = `app-\d: (kill|stop|exits|is stopped)`
+	ends = `app-\d: (kill|stop|exits)`
 )
 
 // The quick suite has only the first bug.

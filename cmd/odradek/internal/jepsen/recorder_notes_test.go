@@ -43,7 +43,8 @@ func TestHealIsNeverAFault(t *testing.T) {
 // onFetch is a hook that is called after each Fetch request has been written.
 type onFetch func()
 
-func (f onFetch) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+func (f onFetch) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration,
+	_ error) {
 	if key == kmsg.Fetch.Int16() {
 		f()
 	}
@@ -60,7 +61,8 @@ func TestFinalReadsAreRepeatedAfterAFault(t *testing.T) {
 			}
 		})
 		connect := func(_ context.Context, options ...kgo.Opt) (*kgo.Client, error) {
-			return kgo.NewClient(append(options, kgo.SeedBrokers(cluster.Addrs()...), kgo.WithHooks(hook))...)
+			options = append(options, kgo.SeedBrokers(cluster.Addrs()...), kgo.WithHooks(hook))
+			return kgo.NewClient(options...)
 		}
 		r = suite.Must(newRecorder(t.Context(), recorderConfig{Connect: connect, Topic: "t",
 			Partitions: 2, Acks: history.AcksAll, Timeout: time.Minute, FinalWait: time.Minute}))

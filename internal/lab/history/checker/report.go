@@ -272,7 +272,7 @@ func (r *Report) details() string {
 		lines = append(lines, "  "+reason)
 	}
 	if r.lacksOnlyReads {
-		lines = append(lines, "", "End the history by reading every partition from its start to its end, "+
+		lines = append(lines, "", "End the history by reading all of every partition, "+
 			"or accept the unread records with jepsen check --allow-unread.")
 	}
 	for i, line := range lines {

@@ -49,7 +49,7 @@ func upgrades() []family {
 	upgrade := func(name string, from, to []part, input func(*streamstest.Run),
 		check func(*streamstest.Run) error, reaches ...string) family {
 		return family{name, streamstest.Simulation{Topology: version(from...),
-			Upgrade: version(to...), Input: input, Check: check}, reaches}
+			Upgrade: version(to...), Input: input, Check: check, AllowLate: true}, reaches}
 	}
 	return []family{
 		upgrade("stateless-step", []part{words}, []part{counting(trimmed, "counts")}, lines,

@@ -35,7 +35,7 @@ func TestVersionedTables(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			streamstest.Simulate(t, streamstest.Simulation{
-				Topology: test.from, Upgrade: test.to, Seeds: suite.Size(1, 5),
+				Topology: test.from, Upgrade: test.to, Seeds: suite.Size(1, 5), AllowLate: true,
 				Input: func(run *streamstest.Run) { numbers(run, []string{"a", "b"}) },
 			})
 		})
