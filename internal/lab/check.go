@@ -58,7 +58,7 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if err := r.feed(ctx, plan, test); err != nil {
 		return err
 	}
-	// The errors with a name do not end the check, because a violation takes precedence.
+	// These two errors and a hang do not end the check, because a violation takes precedence.
 	unexposed := r.Do(func() error { return r.checkExposure(test) })
 	unrecovered := r.awaitRecovery(ctx, plan, test, instances)
 	if err := test.Drain(ctx); err != nil {
