@@ -21,6 +21,7 @@ type (
 func version(parts ...part) func() *streams.Topology {
 	return func() *streams.Topology {
 		t := streams.NewTopology("app")
+		t.PreferOrder()
 		for _, add := range parts {
 			add(t)
 		}
@@ -48,7 +49,7 @@ func upgrades() []family {
 	upgrade := func(name string, from, to []part, input func(*streamstest.Run),
 		check func(*streamstest.Run) error, reaches ...string) family {
 		return family{name, streamstest.Simulation{Topology: version(from...),
-			Upgrade: version(to...), Input: input, Check: check}, reaches}
+			Upgrade: version(to...), Input: input, Check: check, AllowLate: true}, reaches}
 	}
 	return []family{
 		upgrade("stateless-step", []part{words}, []part{counting(trimmed, "counts")}, lines,
