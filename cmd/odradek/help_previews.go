@@ -6,7 +6,7 @@ const previewsHelp = `A command that deletes data, overwrites state or takes acc
 validates its arguments. It then prints a preview on stderr, which shows what would be lost, skipped
 or repeated. --dry-run stops there, and --yes continues without asking.
 
-A command asks only if it runs in the foreground, and both stdin and stderr are terminals. Declining
+A command asks if it runs in the foreground, and stdin, stdout or stderr is a terminal. Declining
 exits with status 1. Time at the prompt does not count towards --timeout. If the preview no longer
 holds when you answer, the command fails and changes nothing. Records that arrive meanwhile are not
 trimmed, skipped or redriven. "topics delete" deletes them, unless it showed the topic as empty.

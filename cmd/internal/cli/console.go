@@ -22,6 +22,8 @@ type Console struct {
 	InTerminal  bool
 	OutTerminal bool
 	ErrTerminal bool
+	// Terminal, if set, is where to ask the user, because stdin or stderr is redirected.
+	Terminal io.ReadWriter
 	// InPipeline reports whether stdin or stdout is connected to another program, which may write to
 	// the same terminal at any time.
 	InPipeline bool
@@ -36,7 +38,7 @@ type Console struct {
 
 // NewConsole returns the console of the process.
 func NewConsole() *Console {
-	return &Console{
+	c := &Console{
 		In:           os.Stdin,
 		Out:          os.Stdout,
 		Err:          os.Stderr,
@@ -48,6 +50,15 @@ func NewConsole() *Console {
 		Getenv:       os.Getenv,
 		Now:          time.Now,
 	}
+	// A program that captures every stream, such as a test, does not expect a prompt, although it may
+	// have a controlling terminal.
+	attended := c.InTerminal || c.OutTerminal || c.ErrTerminal
+	if attended && (!c.InTerminal || !c.ErrTerminal) {
+		if terminal, err := os.OpenFile("/dev/tty", os.O_RDWR, 0); err == nil {
+			c.Terminal = terminal
+		}
+	}
+	return c
 }
 
 // isPipe reports whether file is a pipe or a socket, which ksh and Node.js use instead.

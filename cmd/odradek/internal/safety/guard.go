@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
@@ -122,11 +123,18 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 			Message: strings.Join(impact.Objections, "; ") + "; nothing was changed",
 			Hint:    "if this is intended, pass --force"}
 	}
-	g.show(impact)
+	harmless := len(impact.Effects)+len(impact.warnings()) == 0
+	if terminal := g.console.Terminal; terminal != nil && !g.console.ErrTerminal && g.MayAsk() {
+		g.show(terminal, impact)
+		// Stderr gets its copy after the answer, because tee would write it across the prompt.
+		defer g.show(g.console.Err, impact)
+	} else {
+		g.show(g.console.Err, impact)
+	}
 	switch {
 	case g.DryRun():
 		return false, nil
-	case g.yes || len(impact.Effects)+len(impact.warnings()) == 0:
+	case g.yes || harmless:
 		return true, nil
 	case g.MayAsk():
 		g.asked = true
@@ -139,14 +147,14 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 	return true, nil
 }
 
-func (g *Guard) show(impact Impact) {
+func (g *Guard) show(out io.Writer, impact Impact) {
 	// A reader that exits early, as in `2>&1 | head -1`, must not kill the process before the change.
 	brokenPipe := make(chan os.Signal, 1)
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)
 	list := func(prefix string, lines []string) {
 		for _, line := range lines {
-			fmt.Fprintln(g.console.Err, prefix, cli.Escape(line))
+			fmt.Fprintln(out, prefix, cli.Escape(line))
 		}
 	}
 	verb := "this will"
@@ -156,8 +164,8 @@ func (g *Guard) show(impact Impact) {
 	list(verb, impact.Effects)
 	list("warning:", impact.warnings())
 	if g.dryRun {
-		fmt.Fprintln(g.console.Err, "dry run: nothing was changed")
+		fmt.Fprintln(out, "dry run: nothing was changed")
 	} else if g.DryRun() {
-		fmt.Fprintln(g.console.Err, "dry run: nothing was changed; pass --execute to apply")
+		fmt.Fprintln(out, "dry run: nothing was changed; pass --execute to apply")
 	}
 }

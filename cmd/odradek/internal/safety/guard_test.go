@@ -1,6 +1,7 @@
 package safety
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -8,6 +9,23 @@ import (
 
 	"odradek/cmd/internal/cli"
 )
+
+func TestRedirectedCommandAsksOnTheTerminal(t *testing.T) {
+	var screen, log strings.Builder
+	terminal := struct {
+		io.Reader
+		io.Writer
+	}{strings.NewReader("n\n"), &screen}
+	g := New(&cobra.Command{},
+		&cli.Console{In: strings.NewReader("y\n"), Err: &log, Terminal: terminal})
+	if approved, _ := g.Approve(t.Context(), Impact{Effects: []string{"delete"}}); approved {
+		t.Error("the change was approved although the user declined")
+	}
+	const preview = "this will delete\n"
+	if screen.String() != preview+"Apply to the cluster? [y/N] " || log.String() != preview {
+		t.Errorf("the terminal got %q, and stderr %q", screen.String(), log.String())
+	}
+}
 
 func TestApprove(t *testing.T) {
 	text := []string{"x"}

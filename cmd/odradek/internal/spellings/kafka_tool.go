@@ -45,8 +45,9 @@ func RunKafkaTool(ctx context.Context, tool string, args []string, c *cli.Consol
 	adapted := *c
 	adapted.KafkaTool = true
 	adapted.In = &newlineReader{in: c.In}
+	adapted.Terminal = nil // Kafka's tools never ask for confirmation
 	if tool != "kafka-console-producer" {
-		adapted.InTerminal = false // Kafka's tools never ask for confirmation
+		adapted.InTerminal = false
 	}
 	if line.columns != nil {
 		rows := &columnWriter{out: c.Out, columns: line.columns}

@@ -1,6 +1,7 @@
 package spellings
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"strings"
@@ -12,9 +13,9 @@ import (
 func TestDeletionNeverPromptsAndCanBeForced(t *testing.T) {
 	line, prompts := "", true
 	RunKafkaTool(t.Context(), "kafka-topics", strings.Fields("--delete --force --topic t"),
-		&cli.Console{InTerminal: true, Err: io.Discard},
+		&cli.Console{InTerminal: true, Terminal: &bytes.Buffer{}, Err: io.Discard},
 		func(_ context.Context, args []string, c *cli.Console) int {
-			line, prompts = strings.Join(args, " "), c.InTerminal
+			line, prompts = strings.Join(args, " "), c.InTerminal || c.Interactive()
 			return 0
 		})
 	if line != "topics delete t --force" || prompts {
