@@ -198,6 +198,17 @@ func (p *Partition) assignUnits(acquired []Range) {
 	}
 }
 
+// AvailableBelow counts the records that SetLogStart would archive.
+func (p *Partition) AvailableBelow(offset kafka.Offset) int64 {
+	count := max(0, int64(offset-p.end))
+	for i := 0; i < len(p.spans) && p.spans[i].First < offset; i++ {
+		if s := &p.spans[i]; s.State == Available {
+			count += int64(min(s.End, offset) - s.First)
+		}
+	}
+	return count
+}
+
 // SetLogStart archives the available records below the log start offset. Acquired records stay with
 // their holders.
 func (p *Partition) SetLogStart(offset kafka.Offset) {

@@ -54,7 +54,8 @@ func (w *DeadLetterWriter) resolve(
 }
 
 // createTopic creates a dead-letter topic with the default partition count and replication factor.
-// Its configs allow records without keys and tolerate clock differences between brokers.
+// Its configs allow records without keys, tolerate clock differences between brokers, and never let
+// a dead letter expire.
 func (w *DeadLetterWriter) createTopic(t *task.Task, name string) kafka.ErrorCode {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.TimeoutMillis = 7, int32(targetTimeout.Milliseconds())
@@ -63,6 +64,8 @@ func (w *DeadLetterWriter) createTopic(t *task.Task, name string) kafka.ErrorCod
 			{Name: config.DeadLetterEnable, Value: kmsg.StringPtr("true")},
 			{Name: config.CleanupPolicy, Value: kmsg.StringPtr("delete")},
 			{Name: config.MessageTimestampType, Value: kmsg.StringPtr("LogAppendTime")},
+			{Name: config.RetentionMs, Value: kmsg.StringPtr("-1")},
+			{Name: config.RetentionBytes, Value: kmsg.StringPtr("-1")},
 		}}}
 	response, ok := w.cluster.SendToController(t, access.Self(), q).(*kmsg.CreateTopicsResponse)
 	if !ok || len(response.Topics) != 1 {

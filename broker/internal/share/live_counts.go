@@ -2,6 +2,7 @@ package share
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -13,6 +14,9 @@ import (
 	"odradek/core/wire"
 	"odradek/internal/protocol/wiretag"
 )
+
+// confirmTimeout limits how long a request for live counts waits for the share coordinator.
+const confirmTimeout = 2 * time.Second
 
 // AddRoutes intercepts the requests with wiretag.LiveCounts. It wraps the route of package groups.
 func (h *Handler) AddRoutes(routes session.Routes) {
@@ -55,14 +59,32 @@ func (h *Handler) liveCounts(t *task.Task,
 		response.Groups = append(response.Groups, group)
 	}
 	h.shards.OnAll(t, "share counts", func(t *task.Task, owner *Handler) {
+		deadline := t.Now().Plus(confirmTimeout)
 		for i, key := range keys {
 			t.Pace(1)
 			if owner.Partitions.Owns(key.Partition) {
+				owner.confirmExpired(t, key, deadline)
 				owner.describe(key, results[i])
 			}
 		}
 	})
 	return response
+}
+
+// confirmExpired discards a count of expired records that a reset or deletion of the group has made
+// void. Only a state read reveals those.
+func (h *Handler) confirmExpired(t *task.Task, key persister.Key, deadline kafka.Instant) {
+	p, ok := h.loaded.Get(key)
+	if !ok || p.isClosed() || p.state == nil || p.expired() == 0 {
+		return
+	}
+	number := p.reads.begun + 1
+	p.requestRead(number)
+	for !p.isClosed() && p.reads.done < number {
+		if p.reads.signals[number%2].Wait(t, deadline, "a share state read") != nil {
+			return
+		}
+	}
 }
 
 func (h *Handler) describe(key persister.Key, result *describedPartition) {
@@ -71,12 +93,19 @@ func (h *Handler) describe(key persister.Key, result *describedPartition) {
 		return
 	}
 	var c sharepartition.Counts
+	var expired int64
 	if p, ok := h.loaded.Get(key); ok && p.state != nil {
 		c, result.StartOffset = p.state.Counts(), int64(p.state.InFlight().First)
+		expired = p.expired()
 	}
 	var value []byte
-	for _, count := range [...]int64{c.Acquired, c.Delayed, c.Archiving} {
+	for _, count := range [...]int64{c.Acquired, c.Delayed, c.Archiving, expired} {
 		value = binary.BigEndian.AppendUint64(value, uint64(count))
 	}
 	result.UnknownTags.Set(wiretag.LiveCounts, value)
+}
+
+// expired counts the deleted records that the partition has skipped, or will skip next.
+func (p *partition) expired() int64 {
+	return p.skipped + p.state.AvailableBelow(p.hosted.Log.FlushedStartOffset())
 }

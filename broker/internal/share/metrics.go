@@ -14,6 +14,8 @@ type counters struct {
 	acknowledged                    sharepartition.Tally
 	delivered, redelivered, expired int64
 	loads, sessionsLost             int64
+	// skipped is the sum of partition.skipped.
+	skipped int64
 }
 
 // count records the errors and the traffic of a response.
@@ -43,6 +45,7 @@ func (h *Handler) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	into.Add(c.delivered, "odradek_share_deliveries_total")
 	into.Add(c.redelivered, "odradek_share_redeliveries_total")
 	into.Add(c.expired, "odradek_share_expired_locks_total")
+	into.Add(c.skipped, "odradek_share_expired_records_total")
 	for kind, name := range [...]string{"gap", "accept", "release", "reject", "renew"} {
 		into.Add(c.acknowledged[kind], "odradek_share_acknowledgements_total", "type", name)
 	}

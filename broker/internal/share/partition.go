@@ -41,6 +41,9 @@ type partition struct {
 	// verifyAt is the earliest time at which a redelivery verifies its records again.
 	verifyAt  kafka.Instant
 	archiving bool
+	// skipped counts the records that were deleted from the log before they were finished. The stored
+	// state does not distinguish them from finished ones, so a partition that has any stays loaded.
+	skipped int64
 
 	// code is the error that closed the partition, or None while it is open. If wasReset is set,
 	// fetches reload the partition instead of returning that error.
@@ -134,7 +137,14 @@ func (p *partition) close(code kafka.ErrorCode) {
 func (p *partition) refresh() {
 	p.config = p.handler.configOf(p.key.Group)
 	p.state.Config = &p.config.delivery
-	p.state.SetLogStart(p.hosted.Log.FlushedStartOffset())
+	start := p.hosted.Log.FlushedStartOffset()
+	if count := p.state.AvailableBelow(start); count > 0 {
+		p.skipped += count
+		p.handler.counters.skipped += count
+		p.handler.World.Log.Warn("records were deleted before a share group finished them",
+			p.logAttrs("records", count, "remedy", "raise the topic's retention, or add consumers")...)
+	}
+	p.state.SetLogStart(start)
 }
 
 // settle starts the work that a state change requires: it stores the state, sets the timer and
@@ -160,8 +170,11 @@ func (p *partition) onTimer() {
 	idle := time.Duration(h.World.Limit("idle seconds of a share partition", 2, idleSeconds)) *
 		time.Second
 	if now.Since(p.used) >= idle && len(p.queue) == 0 && p.state.Idle() {
-		p.reset()
-		return
+		if p.skipped == 0 {
+			p.reset()
+			return
+		}
+		p.requestRead(p.reads.done + 1) // the read closes the partition if the group was deleted
 	}
 	p.refresh()
 	expired := p.state.Expire(now)

@@ -104,9 +104,9 @@ const (
 	Usage = 10_000
 
 	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of
-	// the partition leader. Each listed partition returns it with three int64s: the records that are
-	// acquired, delayed, and waiting for a dead letter. They are 0, and the start offset is -1, if
-	// the share partition is not loaded.
+	// the partition leader. Each listed partition returns it with four int64s: the records that are
+	// acquired, delayed, waiting for a dead letter, and deleted before they were finished. Release 0.6
+	// omits the last. They are 0, and the start offset is -1, if the share partition is not loaded.
 	LiveCounts = 10_002
 
 	// Deliveries is in a partition of an AlterShareGroupOffsets request. It holds the fields of each

@@ -311,6 +311,8 @@ var sections = []section{
 			{"odradek_share_deliveries_total", "", "Records delivered."},
 			{"odradek_share_redeliveries_total", "", "Records delivered again."},
 			{"odradek_share_expired_locks_total", "", "Records whose acquisition lock expired."},
+			{"odradek_share_expired_records_total", "",
+				"Records that a share group skipped because they were deleted before it finished them."},
 			{"odradek_share_acknowledgements_total", "type",
 				"Records acknowledged as `accept`, `release`, `reject`, `renew` or `gap`."},
 			{"odradek_share_sessions", "", "Open share sessions."},
