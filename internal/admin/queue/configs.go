@@ -23,6 +23,7 @@ const (
 	DeadLetterTopic = "errors.deadletterqueue.topic.name"
 	copyRecord      = "errors.deadletterqueue.copy.record.enable"
 	autoOffsetReset = "share.auto.offset.reset"
+	isolationLevel  = "share.isolation.level"
 
 	backoffMultiplier = "share.redelivery.backoff.multiplier"
 )
@@ -39,7 +40,7 @@ const (
 // Config is the effective value of a group config.
 type Config struct {
 	Value string
-	// Explicit reports whether the value is set on the group, as opposed to being a default.
+	// Explicit reports whether the value is set on the resource, as opposed to being a default.
 	Explicit bool
 }
 
@@ -116,14 +117,19 @@ func (c *Client) BrokerConfig(ctx context.Context, key string) string {
 
 // configValue returns the value of a config, or "". resources must have at most one element.
 func configValue(resources kadm.ResourceConfigs, key string) string {
+	return findConfig(resources, key).Value
+}
+
+// findConfig is like configValue, but also reports whether the config is set on the topic.
+func findConfig(resources kadm.ResourceConfigs, key string) Config {
 	for _, resource := range resources {
 		for _, config := range resource.Configs {
 			if config.Key == key {
-				return config.MaybeValue()
+				return Config{config.MaybeValue(), config.Source == kmsg.ConfigSourceDynamicTopicConfig}
 			}
 		}
 	}
-	return ""
+	return Config{}
 }
 
 // LimitValue returns a suffix for an error message that ends with the name of a group.* broker

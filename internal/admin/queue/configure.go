@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -17,6 +19,9 @@ import (
 
 // ErrTopicNotFound means that a topic cannot be added because it does not exist.
 var ErrTopicNotFound = errors.New("the topic does not exist")
+
+// deadLetterHeaderBytes is a generous size for the headers that a broker adds to a dead letter.
+const deadLetterHeaderBytes = 4096
 
 // Spec is the desired state of a queue. Whatever it omits is left unchanged.
 type Spec struct {
@@ -33,8 +38,12 @@ type Spec struct {
 	From admin.ResetRule
 	// FromText is a human-readable form of From, for use in Change.Effects.
 	FromText string
-	// Configs are group configs. A nil value restores the default.
+	// Configs are group configs. A nil value restores the broker's default. An empty DeadLetterTopic
+	// or a Backoff of 0 turns the feature off, and keeps WithDefaults from turning it on again.
 	Configs map[string]*string
+
+	// defaultTopic is set if WithDefaults has chosen the dead-letter topic.
+	defaultTopic bool
 }
 
 // Change is a validated step towards a Spec.
@@ -79,6 +88,9 @@ func (c *Client) Plan(ctx context.Context, spec Spec) ([]Change, error) {
 		return nil, err
 	}
 	if err := p.planDeadLetters(ctx, current[DeadLetterTopic].Value, offsets); err != nil {
+		if spec.defaultTopic {
+			err = fmt.Errorf("%w: %w", ErrDefaultTopic, err)
+		}
 		return nil, err
 	}
 	p.planConfigs(configs)
@@ -113,6 +125,12 @@ func (p *planner) add(description string, apply func(context.Context) error) {
 	p.changes = append(p.changes, Change{[]string{description}, apply})
 }
 
+// namesDeadLetterTopic reports whether the Spec sets a dead-letter topic.
+func (s Spec) namesDeadLetterTopic() bool {
+	topic := s.Configs[DeadLetterTopic]
+	return topic != nil && *topic != ""
+}
+
 // checkNewName returns an error if the name is reserved or belongs to another type of group.
 func (c *Client) checkNewName(ctx context.Context, name string) error {
 	if strings.HasSuffix(name, progressSuffix) {
@@ -132,17 +150,21 @@ func (p *planner) changedConfigs(current map[string]Config) (map[string]*string,
 	if len(p.Spec.Topics) > 0 && !current[autoOffsetReset].Explicit {
 		wanted[autoOffsetReset] = new("earliest")
 	}
-	if p.Configs[DeadLetterTopic] != nil && !current[copyRecord].Explicit {
+	if p.namesDeadLetterTopic() && !current[copyRecord].Explicit {
 		wanted[copyRecord] = new("true")
 	}
 	maps.Copy(wanted, p.Configs)
-	for _, feature := range [][2]string{
-		{DeadLetterTopic, "dead letters"}, {Backoff, "redelivery backoff"},
+	for _, feature := range []struct{ key, name, off string }{
+		{DeadLetterTopic, "dead letters", ""}, {Backoff, "redelivery backoff", "0"},
 	} {
-		if _, supported := current[feature[0]]; !supported && wanted[feature[0]] != nil {
-			return nil, fmt.Errorf("the broker does not support %s: it has no group config %s",
-				feature[1], feature[0])
+		if _, supported := current[feature.key]; supported {
+			continue
 		}
+		if value := wanted[feature.key]; value != nil && *value != feature.off {
+			return nil, fmt.Errorf("the broker does not support %s: it has no group config %s",
+				feature.name, feature.key)
+		}
+		delete(wanted, feature.key)
 	}
 	maps.DeleteFunc(wanted, func(key string, value *string) bool {
 		if value == nil {
@@ -192,7 +214,7 @@ func (p *planner) planTopic(
 	return false, wrapDetail(op, cmp.Or(err, validated[topic].Err), validated[topic].ErrMessage)
 }
 
-// planDeadLetters plans to create the dead-letter topic, or to set deadLetterOptIn on an existing
+// planDeadLetters plans to create the dead-letter topic, or to prepare an existing
 // topic. current is the queue's present dead-letter topic, which applies unless the Spec changes
 // it.
 func (p *planner) planDeadLetters(
@@ -208,21 +230,68 @@ func (p *planner) planDeadLetters(
 	if slices.Contains(p.Spec.Topics, topic) || len(offsets[topic]) > 0 {
 		return fmt.Errorf("queue %s cannot consume its own dead-letter topic %s", p.Name, topic)
 	}
-	if p.Configs[DeadLetterTopic] != nil {
+	if p.namesDeadLetterTopic() {
 		if err := p.checkKafka(ctx, p.Name, topic, p.nameProblem); err != nil {
 			return err
 		}
 	}
-	exists, err := p.planTopic(ctx, topic, 1, map[string]*string{deadLetterOptIn: new("true")})
+	exists, err := p.planTopic(ctx, topic, 1, p.deadLetterConfigs(ctx, offsets))
 	if err != nil || !exists {
 		return err
 	}
-	op := "enable dead letters on topic " + topic
 	configs, err := p.adm.DescribeTopicConfigs(ctx, topic)
-	if err != nil || configValue(configs, deadLetterOptIn) == "true" {
-		return wrap(op, err)
+	if err != nil {
+		return wrap("describe the configs of topic "+topic, err)
 	}
-	optIn := []kadm.AlterConfig{{Name: deadLetterOptIn, Value: new("true")}}
+	if configValue(configs, deadLetterOptIn) != "true" {
+		if p.defaultTopic {
+			return fmt.Errorf("topic %s exists and does not have %s=true", topic, deadLetterOptIn)
+		}
+		op := "enable dead letters on topic " + topic
+		if err := p.planTopicConfig(ctx, op, topic, deadLetterOptIn, "true"); err != nil {
+			return err
+		}
+	}
+	if p.MustExist && !p.namesDeadLetterTopic() {
+		return nil // an unrelated change must not need AlterConfigs on the topic
+	}
+	for _, key := range []string{"retention.bytes", "retention.ms"} {
+		if limit := findConfig(configs, key); limit.Explicit || limit.Value == "-1" {
+			continue
+		}
+		op := fmt.Sprintf("set %s=-1 on topic %s, so that dead letters do not expire", key, topic)
+		if err := p.planTopicConfig(ctx, op, topic, key, "-1"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deadLetterConfigs returns the configs of a new dead-letter topic. It keeps its records, and takes
+// the largest job of the queue's topics, whose dead letter would otherwise have no copy.
+func (p *planner) deadLetterConfigs(
+	ctx context.Context, offsets kadm.ShareOffsets,
+) map[string]*string {
+	const bytesMaxKey = "max.message.bytes"
+	configs := map[string]*string{deadLetterOptIn: new("true"), "cleanup.policy": new("delete"),
+		"retention.ms": new("-1"), "retention.bytes": new("-1")}
+	topics := slices.AppendSeq(slices.Clone(p.Spec.Topics), maps.Keys(offsets))
+	sources, _ := p.adm.DescribeTopicConfigs(ctx, topics...) // a new or denied topic has no configs
+	// Never go below Kafka's default, which a topic without a limit of its own may have.
+	largest := 1 << 20
+	for _, source := range sources {
+		limit := findConfig(kadm.ResourceConfigs{source}, bytesMaxKey)
+		if bytes, _ := strconv.Atoi(limit.Value); limit.Explicit && bytes > largest {
+			largest = bytes
+			configs[bytesMaxKey] = new(strconv.Itoa(min(bytes+deadLetterHeaderBytes, math.MaxInt32)))
+		}
+	}
+	return configs
+}
+
+// planTopicConfig plans to set a config of an existing topic.
+func (p *planner) planTopicConfig(ctx context.Context, op, topic, key, value string) error {
+	change := []kadm.AlterConfig{{Name: key, Value: &value}}
 	result := func(responses kadm.AlterConfigsResponses, err error) error {
 		if err != nil || len(responses) != 1 {
 			return wrap(op, cmp.Or(err, admin.ErrMissingResult))
@@ -230,9 +299,9 @@ func (p *planner) planDeadLetters(
 		return wrapDetail(op, responses[0].Err, responses[0].ErrMessage)
 	}
 	p.add(op, func(ctx context.Context) error {
-		return result(p.adm.AlterTopicConfigs(ctx, optIn, topic))
+		return result(p.adm.AlterTopicConfigs(ctx, change, topic))
 	})
-	return result(p.adm.ValidateAlterTopicConfigs(ctx, optIn, topic))
+	return result(p.adm.ValidateAlterTopicConfigs(ctx, change, topic))
 }
 
 // PlanDelete checks that a queue can be deleted, and returns the configs that Delete would unset.

@@ -54,6 +54,9 @@ type Counts struct {
 	// InFlight, Delayed and Archiving count the jobs that a worker holds, that wait for their
 	// backoff, and that wait for their dead letter to be written. Only Odradek reports them.
 	InFlight, Delayed, Archiving int64
+	// Expired counts the offsets that were deleted before they were finished. Once a worker has passed
+	// them, only the memory of an Odradek leader has the count, so it is a lower bound.
+	Expired int64
 	// Oldest is the timestamp of the first unfinished job, or zero.
 	Oldest time.Time
 }
@@ -70,6 +73,7 @@ func (q *Queue) Total() (total Counts) {
 		total.Backlog, total.InFlight = sum(total.Backlog, p.Backlog), sum(total.InFlight, p.InFlight)
 		total.Delayed = sum(total.Delayed, p.Delayed)
 		total.Archiving = sum(total.Archiving, p.Archiving)
+		total.Expired = sum(total.Expired, p.Expired)
 		if !p.Oldest.IsZero() && (total.Oldest.IsZero() || p.Oldest.Before(total.Oldest)) {
 			total.Oldest = p.Oldest
 		}
@@ -125,7 +129,7 @@ func (c *Client) Summarize(ctx context.Context, name string) (*Queue, error) {
 func newPartition(o kadm.ShareOffset, starts, ends kadm.ListedOffsets) Partition {
 	p := Partition{Topic: o.Topic, Partition: o.Partition, Start: -1,
 		End:    admin.ListedOffset(ends, o.Topic, o.Partition),
-		Counts: Counts{Backlog: -1, InFlight: -1, Delayed: -1, Archiving: -1}}
+		Counts: Counts{Backlog: -1, InFlight: -1, Delayed: -1, Archiving: -1, Expired: -1}}
 	logStart := admin.ListedOffset(starts, o.Topic, o.Partition)
 	if o.Err != nil || o.StartOffset < 0 && logStart != p.End {
 		return p
@@ -133,6 +137,14 @@ func newPartition(o kadm.ShareOffset, starts, ends kadm.ListedOffsets) Partition
 	p.Start, p.Backlog = max(o.StartOffset, logStart), o.Lag
 	if span := max(0, p.End-p.Start); p.End >= 0 && (o.Lag < 0 || o.Lag > span) {
 		p.Backlog = span
+	}
+	p.Expired = 0
+	if o.StartOffset >= 0 && o.StartOffset < logStart {
+		p.Expired = logStart - o.StartOffset
+		if o.Lag >= 0 && p.End >= 0 {
+			p.Expired = min(p.Expired, o.Lag-p.Backlog) // some of these offsets may be finished
+		}
+		p.Expired = max(0, p.Expired)
 	}
 	return p
 }
@@ -172,8 +184,8 @@ func (c *Client) LacksLiveCounts(ctx context.Context, name string) bool {
 	return lacksExtensions(ctx, c.kafka, name)
 }
 
-// AddLiveCounts sets InFlight, Delayed and Archiving of q's partitions by querying their leaders.
-// Apache Kafka does not report these counts, which then remain unchanged.
+// AddLiveCounts sets InFlight, Delayed, Archiving and Expired of q's partitions by querying their
+// leaders. Apache Kafka does not report these counts, which then remain unchanged.
 func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {
 	for _, topic := range q.Topics {
 		detail, err := c.topic(ctx, topic)
@@ -207,12 +219,16 @@ func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {
 }
 
 func (c *Counts) decodeTag(tag uint32, value []byte) {
-	counts := []*int64{&c.InFlight, &c.Delayed, &c.Archiving}
-	if tag == wiretag.LiveCounts && len(value) >= 8*len(counts) {
-		for i, count := range counts {
+	if tag != wiretag.LiveCounts {
+		return
+	}
+	expired := int64(-1)
+	for i, count := range []*int64{&c.InFlight, &c.Delayed, &c.Archiving, &expired} {
+		if len(value) >= 8*(i+1) {
 			*count = int64(binary.BigEndian.Uint64(value[8*i:]))
 		}
 	}
+	c.Expired = max(c.Expired, expired) // a leader that has not loaded the partition reports 0
 }
 
 // addOldest reads the first unfinished record of each partition.

@@ -76,5 +76,6 @@ func (p *lagPage) measure(r *web.Request) {
 	}
 	if p.Kind.Queue {
 		p.Jobs = countJobs(r, group)
+		p.Expired = max(p.Expired, p.Jobs.Expired) // the leaders also count those that workers passed
 	}
 }

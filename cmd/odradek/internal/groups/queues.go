@@ -30,7 +30,7 @@ A queue is a share group. Each record of its topics is a job, which one worker a
 acknowledges. A failed job is retried without blocking the others. Any Kafka producer can add jobs,
 and any share consumer can be a worker.`,
 		Example: cli.Examples(
-			"odradek queues create mail --topic jobs --backoff 1s..5m --dead-letters dlq.jobs",
+			"odradek queues create mail --topic jobs",
 			"echo hello | odradek produce jobs",
 			"odradek queues work mail --concurrency 8 -- ./send-mail",
 			"odradek queues describe mail",
@@ -85,6 +85,10 @@ func (c queueClients) explain(ctx context.Context, name string, err error) error
 	case errors.Is(err, queue.ErrNotFound):
 		return c.notFound(ctx, name,
 			fmt.Sprintf("create it with `odradek queues create %s --topic TOPIC`", name))
+	case errors.Is(err, queue.ErrDefaultTopic):
+		f.Message = clierr.Message(err)
+		f.Hint = "name the topic for failed jobs with --dead-letters TOPIC, or discard them with " +
+			"--dead-letters off"
 	case errors.Is(err, queue.ErrTopicNotFound):
 		f.Message = err.Error()
 		f.Hint = "check the name with `odradek topics list`, or run `odradek topics create` first"

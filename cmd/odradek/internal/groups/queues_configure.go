@@ -49,9 +49,11 @@ topic become jobs too, unless you pass --from latest.
 Everything is validated before the first change. Running the command again applies only what
 differs, and never moves the start offsets.
 
-Without --dead-letters, a job that fails --max-deliveries times is discarded. With the broker's
-default configs, --max-deliveries is 5 and can be 2 to 10, --lock is 30s and can be 15s to 60s, and
-a dead-letter topic's name must start with "dlq.". Queues can share a dead-letter topic.
+A queue that has no setting of its own gets --backoff 2s..5m, --dead-letters dlq.QUEUE and
+share.isolation.level=read_committed. Dead letters never expire, unless their topic sets its own
+retention. With the broker's default configs, --max-deliveries is 5 and can be 2 to 10, --lock is
+30s and can be 15s to 60s, and a dead-letter topic's name must start with "dlq.". Queues can share a
+dead-letter topic.
 
 The flags set group configs, so they apply to every client. --dry-run shows their names, and
 docs/reference/group-configs.md lists the others, for --config.`,
@@ -74,7 +76,7 @@ running, except when you add a topic. A topic that you add must already exist.`,
 		Example: cli.Examples(
 			"odradek queues alter mail --max-deliveries 10 --backoff 5s..1h",
 			"odradek queues alter mail --dead-letters off",
-			"odradek queues alter mail --config share.isolation.level=read_committed",
+			"odradek queues alter mail --config share.partition.max.record.locks=500",
 		),
 	})
 	command.Flags().StringArrayVar(&o.settings.Unset, "unset", nil,
@@ -141,7 +143,7 @@ func (o *queueConfigureOptions) configs(given func(flag string) bool) (map[strin
 		configs[queue.LockDuration] = millis(o.lock)
 	}
 	if o.backoff == off {
-		configs[queue.Backoff], configs[queue.BackoffMax] = nil, nil
+		configs[queue.Backoff], configs[queue.BackoffMax] = new("0"), nil
 	} else if given("backoff") {
 		first, longest, err := parseBackoff(o.backoff)
 		if err != nil {
@@ -150,7 +152,7 @@ func (o *queueConfigureOptions) configs(given func(flag string) bool) (map[strin
 		configs[queue.Backoff], configs[queue.BackoffMax] = millis(first), millis(longest)
 	}
 	if o.deadLetters == off {
-		configs[queue.DeadLetterTopic] = nil
+		configs[queue.DeadLetterTopic] = new("")
 	} else if o.deadLetters != "" {
 		configs[queue.DeadLetterTopic] = &o.deadLetters
 	} else if given("dead-letters") {
@@ -196,6 +198,12 @@ func (o *queueConfigureOptions) run(command *cobra.Command, args []string) error
 	ctx := command.Context()
 	o.spec.Name = args[0]
 	return withQueue(ctx, o.Connector, o.spec.Name, func(c queueClients) error {
+		if !o.spec.MustExist {
+			var err error
+			if o.spec, err = c.WithDefaults(ctx, o.spec); err != nil {
+				return err
+			}
+		}
 		changes, err := c.Plan(ctx, o.spec)
 		if err != nil {
 			return err
@@ -253,8 +261,8 @@ func (o *queueConfigureOptions) failureNote(ctx context.Context, c queueClients)
 	case err != nil:
 		return ""
 	case topic == "":
-		return "jobs that are rejected or fail their last delivery are discarded; keep them with " +
-			"--dead-letters dlq.NAME"
+		return "the queue has no dead-letter topic, so jobs that are rejected or fail their last " +
+			"delivery are discarded"
 	case topic != policy.DeadLetterTopic && c.MayHaveDeadLetters(ctx, o.spec.Name, topic):
 		return fmt.Sprintf("%s already has records; `odradek queues redrive %s` would also republish "+
 			"earlier dead letters of a queue of this name", topic, o.spec.Name)

@@ -37,14 +37,17 @@ func queueDescribeCommand(k *connection.Connector) *cobra.Command {
   delayed     failed jobs that are waiting for their backoff to end
   archiving   failed jobs whose dead letter has not been written yet
   dead        dead letters that have not been redriven
+  expired     jobs that were deleted, as by retention, before a worker had finished them
   oldest      the age of the first unfinished job, by its timestamp
 
 Apache Kafka does not count jobs in flight, delayed or archiving. An unknown value is empty. The
-backlog counts offsets, which include transaction markers and compacted records.
+backlog and the expired jobs count offsets, which include transaction markers and compacted records.
+Expired jobs that a worker has passed count until the queue is reset or the partition's leader
+changes or restarts; the broker also logs them. Apache Kafka does not count those.
 
 Piped output is tab-separated: queue, topics, workers, backlog, in flight, delayed, archiving,
 oldest ms, dead, whether dead is only a lower bound, max deliveries, lock ms, backoff ms, backoff
-max ms, dead-letter topic.`,
+max ms, dead-letter topic, expired.`,
 		Example: cli.Examples(
 			"odradek queues describe mail",
 			"odradek queues describe mail --partitions",
@@ -77,11 +80,11 @@ func (o *queueDescribeOptions) run(ctx context.Context, name string) error {
 		case o.workers:
 			return o.Console.Print(workerRows(q), *o.asJSON)
 		case o.partitions:
-			rows := &cli.Table{Empty: "the queue has no partitions",
-				Columns: append([]string{"topic", "partition", "start", "end"}, o.countColumns()...)}
+			rows := &cli.Table{Empty: "the queue has no partitions", Columns: slices.Concat(
+				[]string{"topic", "partition", "start", "end"}, o.countColumns(), []string{"expired"})}
 			for _, p := range q.Partitions {
-				rows.Add(append([]any{p.Topic, p.Partition, cli.NonNegative(p.Start),
-					cli.NonNegative(p.End)}, o.countCells(p.Counts)...)...)
+				place := []any{p.Topic, p.Partition, cli.NonNegative(p.Start), cli.NonNegative(p.End)}
+				rows.Add(slices.Concat(place, o.countCells(p.Counts), []any{cli.NonNegative(p.Expired)})...)
 			}
 			return o.Console.Print(rows, *o.asJSON)
 		case o.forTerminal():
@@ -122,11 +125,12 @@ func (o *queueDescribeOptions) summaryRow(q *queue.Queue) *cli.Table {
 	} {
 		row = append(row, cli.NonNegative(numericConfig(q, config)))
 	}
+	row = append(row, q.Configs[queue.DeadLetterTopic].Value, cli.NonNegative(q.Total().Expired))
 	return &cli.Table{
 		Columns: slices.Concat([]string{"queue", "topics", "workers"}, o.countColumns(),
 			[]string{"dead", "dead is partial", "max deliveries", "lock ms", "backoff ms",
-				"backoff max ms", "dead letter topic"}),
-		Rows: [][]any{append(row, q.Configs[queue.DeadLetterTopic].Value)}}
+				"backoff max ms", "dead letter topic", "expired"}),
+		Rows: [][]any{row}}
 }
 
 func (o *queueDescribeOptions) printOverview(q *queue.Queue) error {
@@ -140,8 +144,11 @@ func (o *queueDescribeOptions) printOverview(q *queue.Queue) error {
 	if q.DeadIsPartial {
 		dead = fmt.Sprintf("%d+", q.Dead)
 	}
-	rows := &cli.Table{Columns: append(o.countColumns(), "dead")}
-	rows.Add(append(o.countCells(total), dead)...)
+	rows := &cli.Table{Columns: append(o.countColumns(), "dead", "expired")}
+	rows.Add(append(o.countCells(total), dead, total.Expired)...)
+	if total.Expired <= 0 {
+		rows.Drop("expired")
+	}
 	if total.Archiving <= 0 {
 		rows.Drop("archiving")
 	}

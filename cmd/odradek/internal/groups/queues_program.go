@@ -44,6 +44,7 @@ type program struct {
 	queue          string
 	timeout        time.Duration // 0 means no limit
 	rejectStatus   int           // 0 means none
+	raw            bool          // pass text without adding a newline
 	stdout, stderr io.Writer
 }
 
@@ -88,7 +89,7 @@ func (p *program) run(ctx context.Context, job workerJob) jobOutcome {
 		ctx, cancel = context.WithTimeout(ctx, p.timeout)
 		defer cancel()
 	}
-	stdin, err := inputFile(job.Record.Value)
+	stdin, err := inputFile(p.input(job.Record.Value))
 	if err != nil {
 		return jobOutcome{Status: kgo.AckRelease, Err: fmt.Errorf("%w: %v", errCannotRun, err)}
 	}
@@ -116,6 +117,19 @@ func (p *program) run(ctx context.Context, job workerJob) jobOutcome {
 		err = fmt.Errorf("%w: stdout is closed", errCannotRun)
 	}
 	return jobOutcome{Status: kgo.AckRelease, Err: err}
+}
+
+// input returns a job's stdin. Text ends with a newline, without which a `while read` loop skips
+// the last line and succeeds. Protobuf is often valid UTF-8, but has other control characters.
+func (p *program) input(value []byte) []byte {
+	const textControls = "\t\n\v\f\r\x01\x1b\x1c\x1d\x1e\x1f" // with the usual field separators
+	isBinary := !utf8.Valid(value) || bytes.ContainsFunc(value, func(r rune) bool {
+		return r < ' ' && !strings.ContainsRune(textControls, r)
+	})
+	if p.raw || value == nil || isBinary || bytes.HasSuffix(value, []byte("\n")) {
+		return value
+	}
+	return append(slices.Clip(value), '\n') // the value shares its array with other records
 }
 
 // inputFile returns a file that already holds all of value. If the value were streamed, a command

@@ -48,9 +48,9 @@ Dead letters of other queues, and those that arrive during the run, are left alo
 committed in transactions together with the progress, so each is republished exactly once, also
 after Ctrl-C or an error. A second redrive waits for the first. If a redrive is killed, loses a
 broker, or is paused for 6 seconds while another waits, up to 100 jobs are aborted. Consumers with
-read_uncommitted, the default for queues, receive those twice. The open transaction of a killed run
-blocks read_committed consumers until the next run, or for 60 seconds. If no run follows a killed
-one within offsets.retention.minutes (7 days), the next can repeat up to 1 MiB of dead letters.
+read_uncommitted receive those twice. The open transaction of a killed run blocks read_committed
+consumers until the next run, or for 60 seconds. If no run follows a killed one within
+offsets.retention.minutes (7 days), the next can repeat up to 1 MiB of dead letters.
 
 If a dead letter has no copy of its job, or a copy without headers as Apache Kafka writes it, the
 original record is read. A job that cannot be republished, because it was deleted or its topic

@@ -35,8 +35,9 @@ const workHelp = `Run a command for each job. Exit status 0 accepts the job. Any
 releases it for a retry, until it reaches the queue's delivery limit. A job can run more than once,
 so the command should be idempotent.
 
-The command is run directly, without a shell. It gets the record's value on stdin, and these
-environment variables, except for a key or header that would take them beyond 64 KiB:
+The command is run directly, without a shell. It gets the record's value on stdin. A value that is
+UTF-8 text ends with a newline, so pass --raw for binary data. It also gets these environment
+variables, except for a key or header that would take them beyond 64 KiB:
 
   ODRADEK_QUEUE, ODRADEK_TOPIC, ODRADEK_PARTITION, ODRADEK_OFFSET
   ODRADEK_DELIVERY_COUNT   1 for the first attempt
@@ -98,6 +99,7 @@ func workCommand(k *connection.Connector) *cobra.Command {
 		"kill and retry a job after this `TIME` (default: no limit)")
 	flags.IntVar(&o.program.rejectStatus, "reject-status", 0,
 		"if the command exits with status `N`, do not retry the job;\nit is dead-lettered or discarded")
+	flags.BoolVar(&o.program.raw, "raw", false, "pass the exact bytes, without adding a newline")
 	flags.BoolVar(&o.untilEmpty, "until-empty", false, "exit when the backlog is 0")
 	o.asJSON = cli.JSONFlag(command)
 	o.decoding = records.AddDecodeFlags(command)
