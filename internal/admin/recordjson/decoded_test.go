@@ -19,9 +19,9 @@ func TestDecodedRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, gotSchemas, err := Parse(line, Documents{})
-			if err != nil || !reflect.DeepEqual(got, want) || !reflect.DeepEqual(gotSchemas, schemas) {
-				t.Errorf("%s: got %+v, %+v, %v", line, got, gotSchemas, err)
+			got, origin, err := Parse(line, Documents{})
+			if err != nil || !reflect.DeepEqual(got, want) || !reflect.DeepEqual(origin.Schemas, schemas) {
+				t.Errorf("%s: got %+v, %+v, %v", line, got, origin, err)
 			}
 		}
 	}

@@ -25,6 +25,14 @@ type input struct {
 	// These describe the original record and cannot be produced.
 	Topic, TimestampType string
 	Offset, LeaderEpoch  int64
+	PartitionCount       int32
+}
+
+// Origin describes where a parsed record came from.
+type Origin struct {
+	Schemas
+	// PartitionCount is that of the record's topic, or 0 if unknown.
+	PartitionCount int32
 }
 
 // Parse is the inverse of From for the key, value, headers, timestamp and partition. Only the value
@@ -33,16 +41,16 @@ type input struct {
 //
 // It is also the inverse of FromDecoded: a part is a document if the record names its schema. It is
 // also one, with a zero Schema, if it is allowed to be and is neither a string nor null.
-func Parse(line []byte, allowed Documents) (kgo.Record, Schemas, error) {
+func Parse(line []byte, allowed Documents) (kgo.Record, Origin, error) {
 	in, err := decode(line)
 	if err != nil {
-		return kgo.Record{}, Schemas{}, err
+		return kgo.Record{}, Origin{}, err
 	}
 	var schemas Schemas
 	schemas.Key = in.Key.quoteDocument(in.KeyBase64, in.KeySchema, allowed.Key)
 	schemas.Value = in.Value.quoteDocument(in.ValueBase64, in.ValueSchema, allowed.Value)
 	r, err := in.record()
-	return r, schemas, err
+	return r, Origin{schemas, in.PartitionCount}, err
 }
 
 func (in *input) record() (r kgo.Record, err error) {

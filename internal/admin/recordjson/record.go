@@ -21,6 +21,8 @@ type Record struct {
 	Value         *string  `json:"value"`
 	ValueBase64   string   `json:"valueBase64,omitempty"`
 	Headers       []Header `json:"headers,omitempty"`
+	// PartitionCount is that of the topic, or 0 if unknown. An import needs it to place the record.
+	PartitionCount int32 `json:"partitionCount,omitempty"`
 }
 
 // From converts a fetched record.

@@ -47,7 +47,7 @@ func takeDump(ctx context.Context, s *suite.Suite, address string) (dump, error)
 		if _, err := query("offsets of "+topic, "offsets", topic); err != nil {
 			return nil, err
 		}
-		for _, isolation := range [][]string{nil, {"--committed"}} {
+		for _, isolation := range [][]string{{"--committed=false"}, {"--committed"}} {
 			records, err := query("", append([]string{"consume", topic, "--format",
 				`%k %p %o %T %h %s\n`}, isolation...)...)
 			if err != nil {

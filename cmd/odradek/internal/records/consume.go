@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +29,10 @@ per line.
 On a terminal, the command waits for new records until Ctrl-C. If stdout is a pipe or file, it exits
 at the end offsets seen at startup. --follow and --until-end override this. Values are printed
 unmodified. Records are ordered within a partition; partitions are interleaved.
+
+Only committed records are printed, unless you pass --isolation-level read_uncommitted. If an open
+transaction withholds other records, the command waits up to --timeout for it, and then fails. With
+--group or --committed, it ends before that transaction instead.
 
 If a partition is unavailable, or its leader cannot confirm the end offset, the command warns and
 prints what is readable. It then exits with status 1, unless it follows or has reached --max.
@@ -77,6 +82,10 @@ type consume struct {
 	decoding   *DecodeFlags
 	decoder    *Decoder // nil without --decode
 	inspected  int      // the records that hintAtDecoding has seen
+	// awaitsCommits is set if the command waits for an open transaction that withholds other records.
+	awaitsCommits bool
+	// partitionCount is the topic's. In a group, the client's goroutine stores it.
+	partitionCount atomic.Int32
 	consumeSpellings
 }
 
@@ -116,7 +125,8 @@ func ConsumeCommand(c *cli.Console) *cobra.Command {
 		"`TEXT` to print after each value, such as \\0; may be empty")
 	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
 	flags.BoolVar(&o.chomp, "chomp", false, "omit the delimiter after the last record")
-	flags.BoolVar(&o.committed, "committed", false, "use the read_committed isolation level")
+	flags.BoolVar(&o.committed, "committed", false,
+		"end at the first open transaction, instead of waiting for it")
 	flags.StringVarP(&o.group, "group", "g", "", "read as a member of this consumer `GROUP`")
 	flags.StringVar(&o.protocol, "protocol", protocolClassic,
 		"group `PROTOCOL`: classic, or consumer (server-side assignment, KIP-848)")
@@ -202,6 +212,10 @@ func (o *consume) options() []kgo.Opt {
 		kgo.FetchMaxBytes(consumerFetchBytesMax),
 		kgo.WithDecompressor(rawfetch.Decompressor()),
 		kgo.KeepControlRecords(), // control records advance the position but are not printed
+	}
+	if !o.follows() {
+		// The fetches of skipGaps queue behind the client's own, which would wait for 5 seconds.
+		options = append(options, kgo.FetchMaxWait(idleWait))
 	}
 	if o.committed {
 		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))

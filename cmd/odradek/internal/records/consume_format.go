@@ -42,8 +42,14 @@ func (o *consume) sink() (*sink, error) {
 		// The error can be ignored here: bufio.Writer keeps write errors, and Flush returns them.
 		s.write = func(record *kgo.Record) {
 			if s.schemas == (recordjson.Schemas{}) {
-				_ = encoder.Encode(recordjson.From(record))
-			} else if err := encoder.Encode(recordjson.FromDecoded(record, s.schemas)); err != nil {
+				line := recordjson.From(record)
+				line.PartitionCount = o.partitionCount.Load()
+				_ = encoder.Encode(line)
+				return
+			}
+			line := recordjson.FromDecoded(record, s.schemas)
+			line.PartitionCount = o.partitionCount.Load()
+			if err := encoder.Encode(line); err != nil {
 				s.failed = err
 			}
 		}

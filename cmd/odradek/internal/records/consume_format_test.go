@@ -25,19 +25,19 @@ func sample() []*kgo.Record {
 func TestSink(t *testing.T) {
 	yes := true
 	for _, c := range []struct {
-		options consume
+		options *consume
 		want    string
 	}{
-		{consume{delimiter: `\n`}, "v<&>\n\xff\n\n"},
-		{consume{delimiter: `\n`, chomp: true}, "v<&>\n\xff\n"},
-		{consume{delimiter: `\0`}, "v<&>\x00\xff\x00\x00"},
-		{consume{delimiter: ""}, "v<&>\xff"},
-		{consume{format: `%t/%p/%o %T %K %S %k=%v [%h] %%\n`},
+		{&consume{delimiter: `\n`}, "v<&>\n\xff\n\n"},
+		{&consume{delimiter: `\n`, chomp: true}, "v<&>\n\xff\n"},
+		{&consume{delimiter: `\0`}, "v<&>\x00\xff\x00\x00"},
+		{&consume{delimiter: ""}, "v<&>\xff"},
+		{&consume{format: `%t/%p/%o %T %K %S %k=%v [%h] %%\n`},
 			"orders/2/7 1700000000000 1 4 k=v<&> [h=1,n=] %\n" +
 				"orders/2/8 0 -1 1 =\xff [] %\norders/2/9 0 0 -1 = [] %\n"},
-		{consume{format: `%D|`},
+		{&consume{format: `%D|`},
 			"2023-11-14T22:13:20.000Z|1970-01-01T00:00:00.000Z|1970-01-01T00:00:00.000Z|"},
-		{consume{asJSON: &yes},
+		{&consume{asJSON: &yes},
 			`{"topic":"orders","partition":2,"offset":7,"leaderEpoch":3,"timestamp":1700000000000,` +
 				`"timestampType":"CreateTime","key":"k","value":"v<&>",` +
 				`"headers":[{"name":"h","value":"1"},{"name":"n","value":null}]}` + "\n" +

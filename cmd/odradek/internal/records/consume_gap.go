@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,6 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/client/rawfetch"
 )
+
+var errOpenTransaction = errors.New("an open transaction withholds the later records")
 
 // skipGaps finishes idle partitions that have no records left before their end offset. A range can
 // end with offsets that compaction has removed, or with aborted records whose marker follows the
@@ -55,6 +58,10 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 		}
 		if err != nil {
 			return false, err
+		}
+		withheld := r.awaitsCommits && result.LastStableOffset <= wanted.Offset
+		if withheld && time.Since(r.started) > r.Timeout {
+			return false, errOpenTransaction
 		}
 		fetched, next := r.fetchOptions().Records(r.client, wanted, result)
 		// The regular fetch reports a batch that cannot be decoded.

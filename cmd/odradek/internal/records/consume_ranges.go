@@ -31,6 +31,7 @@ func (o *consume) ranges(
 		return nil, err
 	}
 	topic := details[0]
+	o.partitionCount.Store(int32(len(topic.Partitions)))
 	numbers, err := selection.Partitions(topic, wanted)
 	if err != nil {
 		return nil, err
@@ -38,6 +39,10 @@ func (o *consume) ranges(
 	query := admin.OffsetQuery{Client: client, Topics: metadata.Topics, Committed: o.committed,
 		Timeout: o.Timeout}
 	logs := query.Readable(ctx, o.topic, numbers)
+	if o.awaitsCommits {
+		query.Committed = false // positions may lie after an open transaction
+		o.includeWithheld(ctx, query, logs)
+	}
 	var byTime kadm.ListedOffsets
 	if from.Kind == selection.Time {
 		complete := slices.DeleteFunc(slices.Clone(numbers),
@@ -60,6 +65,50 @@ func (o *consume) ranges(
 		out = append(out, p)
 	}
 	return out, ctx.Err()
+}
+
+// includeWithheld extends each log to its high watermark if an open transaction withholds records
+// that are committed already. Otherwise the last stable offset remains the end, so that a
+// transaction that commits meanwhile is not printed in part.
+func (o *consume) includeWithheld(
+	ctx context.Context, query admin.OffsetQuery, logs map[int32]admin.Readable,
+) {
+	topic := query.Topics[o.topic]
+	online := slices.DeleteFunc(slices.Collect(maps.Keys(logs)),
+		func(p int32) bool { return logs[p].Err != nil })
+	ends := query.List(ctx, admin.Assignment{{Topic: o.topic, Partitions: online}},
+		kafka.LatestTimestamp)
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
+	defer cancel()
+	for p, end := range ends[o.topic] {
+		log := logs[p]
+		peek := admin.Peek{Leader: topic.Partitions[p].Leader, Topic: o.topic, TopicID: topic.ID,
+			Partition: p, Offset: log.End, BytesMax: consumerPartitionBytesMax}
+		if !allOpen(ctx, query.Client, peek, end.Offset) {
+			log.End = end.Offset
+		}
+		log.Err = end.Err
+		logs[p] = log
+	}
+}
+
+// allOpen reports whether the offsets from peek.Offset to end are known to have only records of
+// open transactions: transactional records, and no marker.
+func allOpen(ctx context.Context, client *kgo.Client, peek admin.Peek, end int64) bool {
+	for peek.Offset < end {
+		peeked, err := peek.Fetch(ctx, client)
+		if err != nil || len(peeked.Records) == 0 {
+			return false
+		}
+		for _, record := range peeked.Records {
+			followsMarker := record.Offset > peek.Offset
+			if peek.Offset < end && (followsMarker || !record.Attrs.IsTransactional()) {
+				return false
+			}
+			peek.Offset++
+		}
+	}
+	return true
 }
 
 // locate sets the range to the readable part of a log, starting at the given position.
@@ -107,6 +156,10 @@ func (r *reader) incompleteError() error {
 		"the missing replicas are back, or wait for them with --follow"
 	if errors.Is(r.incomplete[first], kerr.KafkaStorageError) {
 		hint = "a disk or remote storage has failed; see `odradek cluster health` and the leader's log"
+	}
+	if errors.Is(r.incomplete[first], errOpenTransaction) {
+		hint = "see `odradek transactions list`; wait longer with --timeout, or end before the " +
+			"transaction with --committed"
 	}
 	return &cli.Error{Cause: r.incomplete[first],
 		Message: fmt.Sprintf("the output may be incomplete: %s of %s could not be read to the end",

@@ -62,6 +62,8 @@ type reader struct {
 	// delivery is nil outside a group.
 	delivery *delivery
 
+	// started is when run began.
+	started time.Time
 	// pause stops the client from fetching a partition.
 	pause   func(partition int32)
 	byID    map[int32]*partitionRange
@@ -77,6 +79,7 @@ type reader struct {
 // run reads all partitions to their end offsets, or until cancelled when following.
 func (r *reader) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, r.sink.out.Flush()) }()
+	r.started = time.Now()
 	r.byID = map[int32]*partitionRange{}
 	offsets := map[int32]kgo.Offset{}
 	for _, p := range r.ranges {

@@ -25,8 +25,8 @@ func (o *consume) registerSpellings(command *cobra.Command) {
 	flags.Lookup("num").Hidden = true
 	o.properties.Register(flags, "formatter-property")
 	flags.BoolVar(&o.fromBeginning, "from-beginning", false, "same as --offset earliest")
-	flags.StringVar(&o.isolation, "isolation-level", "", "read_committed or read_uncommitted")
-	flags.Lookup("isolation-level").Hidden = true
+	flags.StringVar(&o.isolation, "isolation-level", "",
+		"the `LEVEL` read_uncommitted includes aborted and open transactions")
 	// Without this flag, the unrelated --timeout would be suggested.
 	flags.String("timeout-ms", "", "not supported")
 	flags.Lookup("timeout-ms").Hidden = true
@@ -79,6 +79,10 @@ func (o *consume) applySpellings(flags *pflag.FlagSet) error {
 			o.isolation)
 	case isolation != "" && o.committed:
 		return cli.Usagef("--committed contradicts --isolation-level read_uncommitted")
+	case isolation == "" && !flags.Changed("committed") && !o.Console.KafkaTool:
+		o.committed = true
+		// A group needs no wait: its next run continues at the open transaction.
+		o.awaitsCommits = o.group == ""
 	}
 	if flags.Changed("num") && o.recordsMax == 0 {
 		o.recordsMax = -1 // rpk's value for no limit

@@ -38,11 +38,11 @@ UTF-8. A blank line is a record too, except with --key-separator, --json, --valu
 near its start is left unchanged. Give files of different encodings a --file each.
 
 --json imports the output of "odradek consume --json" or the console's JSON Lines export, with keys,
-values, headers and timestamps. Records are partitioned by key unless --keep-partitions is given.
-The import stops at the first line that is not such a record. To send JSON documents as values,
-omit --json. A line needs only "value" or "valueBase64"; its topic, offset and leader epoch are
-ignored. Only "value":null without "valueBase64" is a tombstone. Retention counts from the imported
-timestamps. Keep the partitions of a topic that was written with librdkafka's default partitioner.
+values, headers and timestamps. Records keep their partitions if both topics have the same number,
+and are otherwise partitioned by key. The import stops at the first line that is not such a record.
+To send JSON documents as values, omit --json. A line needs only "value" or "valueBase64"; its
+topic, offset and leader epoch are ignored. Only "value":null without "valueBase64" is a tombstone.
+A record that retention is about to delete stops the import, for a file before anything is written.
 
 With --value-schema or --key-schema, each value or key is a JSON document, which is encoded with a
 schema of the registry. A schema file is registered if necessary. The document null is sent as null.
@@ -55,9 +55,9 @@ Input order is preserved within a partition. With --acks all, the producer is id
 neither lose nor duplicate records.
 
 With --transactional, all records are written in one transaction, which is committed at the end of
-the input and aborted on any error or Ctrl-C. "odradek consume --committed" sees all of the records
-or none. The broker aborts a transaction after --transaction-timeout; for slow input, raise it up to
-the broker's transaction.max.timeout.ms (15m by default). read_committed consumers cannot advance
+the input and aborted on any error or Ctrl-C. "odradek consume" sees all of the records or none. The
+broker aborts a transaction after --transaction-timeout; for slow input, raise it up to the
+broker's transaction.max.timeout.ms (15m by default). read_committed consumers cannot advance
 past an open transaction.`
 
 type produce struct {
@@ -113,7 +113,8 @@ func ProduceCommand(c *cli.Console) *cobra.Command {
 	flags.StringArrayVarP(&o.files, "file", "f", nil,
 		"read this `FILE` instead of standard input; may be repeated")
 	o.registerLines(flags)
-	flags.BoolVar(&o.force, "force", false, "write even to an internal topic")
+	flags.BoolVar(&o.force, "force", false,
+		"write even to an internal topic, or import records that expire at once")
 	flags.BoolVarP(&o.tombstone, "tombstone", "Z", false, "send an empty value as null")
 	flags.Func("key", "give every record this `KEY`", func(key string) error {
 		o.key = []byte(key)
@@ -153,6 +154,7 @@ func (o *produce) registerLines(flags *pflag.FlagSet) {
 }
 
 func (o *produce) run(command *cobra.Command) error {
+	o.importer.byKey = command.Flags().Changed("keep-partitions") && !o.importer.keepPartitions
 	parser, err := o.newParser()
 	if err != nil {
 		return err
@@ -187,6 +189,9 @@ func (o *produce) run(command *cobra.Command) error {
 	if err := o.checkPartition(ctx, client); err != nil {
 		return err
 	}
+	if err := o.prepareImport(ctx, client, parser, in.list); err != nil {
+		return err
+	}
 	creation := o.creationNote(ctx, client)
 	if err := o.resolveSchemas(ctx); err != nil {
 		return err
@@ -216,7 +221,6 @@ func (o *produce) run(command *cobra.Command) error {
 	if !o.quiet {
 		fmt.Fprintln(o.Console.Err, w.summary(err))
 	}
-	o.warnAboutTimestamps(ctx, client)
 	return err
 }
 

@@ -3,14 +3,13 @@ package records
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"strconv"
-	"strings"
-	"sync/atomic"
+	"io"
+	"math"
 	"time"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
@@ -27,16 +26,24 @@ type importer struct {
 	flag string
 	// partitions is the topic's partition count. It is set only with keepPartitions.
 	partitions int
-	// oldest is the lowest positive timestamp imported, in milliseconds, or 0.
-	oldest atomic.Int64
+	// byKey is set by --keep-partitions=false.
+	byKey bool
+	// partitionsSeen is the number of partitions that the files span, if every input is a file. It
+	// stands in for the partition count that an export from the console lacks.
+	partitionsSeen int32
+	// checkAge, if set, rejects the timestamp of a record that would expire at once.
+	checkAge func(time.Time) error
 }
+
+// sourcePartitions is the key under which a record's context has its original partition count.
+type sourcePartitions struct{}
 
 func (m *importer) register(flags *pflag.FlagSet) {
 	m.flag = "--json"
 	flags.BoolVar(&m.enabled, "json", false,
 		"import records from consume --json or a console export")
 	flags.BoolVar(&m.keepPartitions, "keep-partitions", false,
-		"with --json, write each record to its original partition")
+		"with --json, keep the partitions even if their number differs")
 	flags.BoolVar(&m.newTimestamps, "new-timestamps", false,
 		"with --json, give the records the current time")
 }
@@ -58,7 +65,7 @@ func (o *produce) checkImport() error {
 // parse fills in record from a line of JSON.
 func (m *importer) parse(
 	line []byte, record *kgo.Record, documents recordjson.Documents,
-) (named recordjson.Schemas, err error) {
+) (named recordjson.Origin, err error) {
 	switch *record, named, err = recordjson.Parse(line, documents); {
 	case err != nil:
 		return named, &cli.Error{
@@ -74,21 +81,26 @@ func (m *importer) parse(
 	case m.newTimestamps:
 		record.Timestamp = time.Time{}
 	}
-	if at, oldest := record.Timestamp.UnixMilli(), m.oldest.Load(); at > 0 {
-		m.oldest.Store(min(at, cmp.Or(oldest, at)))
+	if count := cmp.Or(named.PartitionCount, m.partitionsSeen); count > 0 && !m.byKey {
+		record.Context = context.WithValue(context.Background(), sourcePartitions{}, int(count))
+	}
+	if m.checkAge != nil && record.Timestamp.UnixMilli() >= 0 {
+		return named, m.checkAge(record.Timestamp)
 	}
 	return named, nil
 }
 
-// importPartitioner partitions by key, so that records join later ones with the same key whatever
-// the partition count. Keyless records of one original partition stay together, and so in order.
+// importPartitioner keeps the partitions if their number is the same, which is right whatever
+// partitioner the topic's producers use. Otherwise it partitions by key as most clients do. Keyless
+// records of one original partition stay together, and so in order.
 func importPartitioner(n *notes) kgo.Partitioner {
 	return kgo.BasicConsistentPartitioner(func(topic string) func(*kgo.Record, int) int {
 		byKey := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
 		return func(r *kgo.Record, partitions int) int {
 			original := int(r.Partition)
 			chosen := original % partitions
-			if r.Key != nil || original < 0 {
+			sameCount := r.Context.Value(sourcePartitions{}) == partitions
+			if original < 0 || (r.Key != nil && !sameCount) {
 				chosen = byKey.Partition(r, partitions)
 			}
 			if original >= 0 && chosen != original {
@@ -99,32 +111,44 @@ func importPartitioner(n *notes) kgo.Partitioner {
 	})
 }
 
-// warnAboutTimestamps warns if the topic replaces the imported timestamps or expires records
-// because of them. It is silent if the user may not read the topic's config.
-func (o *produce) warnAboutTimestamps(ctx context.Context, client *kgo.Client) {
-	oldest := o.importer.oldest.Load()
-	if oldest == 0 {
-		return
+// prepareImport reads the inputs that are files once, so that a record that would expire stops the
+// import before it writes. It leaves other errors to the import itself.
+func (o *produce) prepareImport(
+	ctx context.Context, client *kgo.Client, parser *lineParser, inputs []input,
+) error {
+	m := &o.importer
+	if !m.enabled {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
-	defer cancel()
-	topics, err := kadm.NewClient(client).DescribeTopicConfigs(ctx, o.topic)
-	if err != nil || len(topics) == 0 {
-		return
+	if !m.newTimestamps && !o.force {
+		m.checkAge = o.ageCheck(ctx, client)
 	}
-	configs := map[string]string{}
-	for _, c := range topics[0].Configs {
-		configs[c.Key] = c.MaybeValue()
+	silent := *parser
+	silent.notes = new(notes)
+	allFiles, highest := true, int32(-1)
+	for _, in := range inputs {
+		if in.file == nil {
+			allFiles = false
+			continue
+		}
+		start, err := in.file.Seek(0, io.SeekCurrent)
+		if err != nil {
+			return cli.FileError(err)
+		}
+		lines := silent.scan(io.NewSectionReader(in.file, start, math.MaxInt64-start))
+		for line, err := lines.next(); err == nil; line, err = lines.next() {
+			var record kgo.Record
+			if _, err := m.parse(line, &record, parser.documents()); errors.Is(err, errExpires) {
+				return in.locate(lines.lines, err)
+			}
+			if ctx.Err() != nil {
+				return cli.ErrInterrupted
+			}
+			highest = max(highest, record.Partition)
+		}
 	}
-	retention, err := strconv.ParseInt(configs["retention.ms"], 10, 64)
-	expires := err == nil && retention >= 0 && strings.Contains(configs["cleanup.policy"], "delete")
-	switch {
-	case configs["message.timestamp.type"] == "LogAppendTime":
-		fmt.Fprintf(o.Console.Err, "warning: %s has message.timestamp.type=LogAppendTime, so the "+
-			"broker replaced the timestamps\n", o.topic)
-	case expires && o.Console.Now().UnixMilli()-oldest > retention:
-		fmt.Fprintf(o.Console.Err, "warning: some records are older than the retention of %s and may "+
-			"be deleted within minutes; keep them with `odradek topics alter %[1]s --config "+
-			"retention.ms=-1`, or import with --new-timestamps\n", o.topic)
+	if allFiles {
+		m.partitionsSeen = highest + 1
 	}
+	return nil
 }

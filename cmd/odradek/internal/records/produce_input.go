@@ -2,6 +2,7 @@ package records
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +17,18 @@ import (
 type input struct {
 	io.ReadCloser
 	name string // for messages; empty if there is only one input
+	// file is nil unless the input is a regular file, which can be read twice.
+	file *os.File
+}
+
+// regularFile returns in if it is a regular file, and otherwise nil.
+func regularFile(in io.Reader) *os.File {
+	if file, ok := in.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			return file
+		}
+	}
+	return nil
 }
 
 // location names a line in a message.
@@ -24,6 +37,15 @@ func (in input) location(line int64) string {
 		return fmt.Sprintf("line %d", line)
 	}
 	return fmt.Sprintf("line %d of %s", line, in.name)
+}
+
+// locate adds the location of a line to its error.
+func (in input) locate(line int64, err error) error {
+	located := &cli.Error{Message: fmt.Sprintf("%s: %v", in.location(line), err), Cause: err}
+	if cause, ok := errors.AsType[*cli.Error](err); ok {
+		located.Hint = cause.Hint
+	}
+	return located
 }
 
 // inputs are the opened sources of a command.
@@ -41,14 +63,15 @@ func (s *inputs) open(paths []string, stdin io.Reader) error {
 	}
 	for _, path := range paths {
 		if path == "" || path == "-" {
-			s.list, s.stdin = append(s.list, input{io.NopCloser(stdin), "stdin"}), true
+			s.list = append(s.list, input{io.NopCloser(stdin), "stdin", regularFile(stdin)})
+			s.stdin = true
 			continue
 		}
 		file, err := os.Open(path)
 		if err != nil {
 			return cli.FileError(err)
 		}
-		s.list = append(s.list, input{file, path})
+		s.list = append(s.list, input{file, path, regularFile(file)})
 		switch info, err := file.Stat(); {
 		case err != nil:
 			return cli.FileError(err)

@@ -68,10 +68,9 @@ func (p *lineParser) skips(line []byte) bool {
 
 // parse fills in record from a line. The key and value may alias line.
 func (p *lineParser) parse(line []byte, record *kgo.Record) (err error) {
-	var named recordjson.Schemas
+	var named recordjson.Origin
 	if p.importer.enabled {
-		documents := recordjson.Documents{Key: p.keys.spec != "", Value: p.values.spec != ""}
-		named, err = p.importer.parse(line, record, documents)
+		named, err = p.importer.parse(line, record, p.documents())
 		record.Headers = append(record.Headers, p.headers...)
 	} else {
 		err = p.split(line, record)
@@ -87,6 +86,11 @@ func (p *lineParser) parse(line []byte, record *kgo.Record) (err error) {
 		p.notes.tombstones.Add(1)
 	}
 	return err
+}
+
+// documents selects the parts of an imported record that are encoded with a schema.
+func (p *lineParser) documents() recordjson.Documents {
+	return recordjson.Documents{Key: p.keys.spec != "", Value: p.values.spec != ""}
 }
 
 // split fills in record from a line of text.

@@ -117,12 +117,7 @@ func (w *writer) send(in input) error {
 		s.lines[s.used] = lines.lines
 		s.used++
 		if err := w.parser.parse(line, record); err != nil {
-			located := &cli.Error{Message: fmt.Sprintf("%s: %v", in.location(lines.lines), err),
-				Cause: err}
-			if cause, ok := errors.AsType[*cli.Error](err); ok {
-				located.Hint = cause.Hint
-			}
-			return located
+			return in.locate(lines.lines, err)
 		}
 		if w.partition >= 0 {
 			record.Partition = w.partition
