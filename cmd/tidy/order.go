@@ -61,7 +61,8 @@ const importOrder = `
 	core/batch, core/order < internal/client/gateway < internal/client/manifest;
 	core/sasl < internal/security/kerberos < internal/client/clientconfig;
 	core/metadata/config < internal/client/connectapi < internal/admin;
-	internal/client/rawconn, internal/client/clientconfig < internal/security/saslcheck;
+	internal/client/rawconn, internal/client/clientconfig, internal/security/httpguard
+		< internal/security/saslcheck;
 	core/quota, core/sasl < internal/admin;
 	core/metadata/config, internal/storage/dirstate, internal/tiered/remote
 		< internal/tiered
@@ -70,7 +71,7 @@ const importOrder = `
 	# Schemas. The registry is a Kafka client too.
 	internal/protocol/originheader < internal/schema, streams;
 	internal/client/gateway, internal/schema < internal/schema/registry;
-	internal/schema/registry, internal/security/httpguard, internal/security/saslcheck
+	internal/schema/registry, internal/security/saslcheck
 		< internal/schema/registry/api
 		< internal/schema/registry/registrytest;
 
@@ -97,7 +98,7 @@ const importOrder = `
 	broker, netio, diskio/providers, internal/base/memlimit, internal/base/version,
 		internal/client/rawconn,
 		internal/security/nodelogin, internal/storage/logdir, internal/telemetry/clientmetrics,
-		internal/tiered/objectstore < node;
+		internal/tiered/objectstore, internal/security/httpguard < node;
 
 	# Streams and connectors are Kafka clients. Only their test packages link the broker.
 	internal/client/manifest < streams;
@@ -105,7 +106,7 @@ const importOrder = `
 	sim/testbed, streams < streams/streamstest;
 	diskio/providers, netio/certs, internal/client/clientconfig, internal/client/connectapi,
 		internal/client/gateway, internal/client/truncation, internal/schema,
-		internal/client/s3client < connect;
+		internal/client/s3client, internal/security/saslcheck < connect;
 	connect, sim/testbed < connect/internal/simulation;
 	connect, streams/schemas, streams/streamstest < examples;
 

@@ -70,7 +70,9 @@ func (s *secured) as(credentials string) client {
 	return s.with("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(credentials)))
 }
 
-func (s *secured) expireCache() { s.seconds.Add(int64(credentialLifetime / time.Second)) }
+func (s *secured) expireCache() {
+	s.seconds.Add(int64(saslcheck.CredentialLifetime / time.Second))
+}
 
 // acl creates an ACL on a topic, or on a prefix if the name ends in a hyphen.
 func (s *secured) acl(allow bool, user string, operation kadm.ACLOperation, topic string) {

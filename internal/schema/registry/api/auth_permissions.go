@@ -2,25 +2,67 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
-	"math"
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/state"
+	"odradek/internal/security/saslcheck"
 )
 
 // Subjects follow the ACLs of topics, because Apache Kafka's nodes could not read the ACLs of a new
 // resource type.
 
-// topicsPerRequest keeps a Metadata response, which lists all partitions, within its limit.
-const topicsPerRequest = 200
+const codeDenied = 40301
+
+// AuthOptions configure an Authenticator. All fields are required.
+type AuthOptions struct {
+	// Brokers has a SASL listener.
+	Brokers *saslcheck.Verifier
+	// Topic stores the schemas. Its ACLs govern whatever belongs to no other topic.
+	Topic  string
+	Logger *slog.Logger
+	Now    func() time.Time
+}
+
+// Authenticator applies the ACLs of topics to subjects. The broker's audit log has a denied
+// DESCRIBE for each topic that a list omits. See docs/guides/schemas.md.
+type Authenticator struct {
+	*saslcheck.Authenticator
+	topic string
+}
+
+// NewAuthenticator returns an authenticator without contacting the cluster. The caller must call
+// Close.
+func NewAuthenticator(o AuthOptions) *Authenticator {
+	options := saslcheck.Options{Brokers: o.Brokers, Server: "schema registry", Logger: o.Logger,
+		Now: o.Now}
+	return &Authenticator{saslcheck.NewAuthenticator(options), o.Topic}
+}
+
+// user is the authenticated sender of one request.
+type user struct {
+	*saslcheck.User
+	// topic is AuthOptions.Topic.
+	topic string
+}
+
+func (a *Authenticator) userOf(ctx context.Context, r *http.Request) (*user, error) {
+	sender, err := a.Authenticate(ctx, r)
+	if err != nil {
+		return nil, registryError(err)
+	}
+	return &user{sender, a.topic}, nil
+}
 
 // subjectAction is something that a user does to a subject.
 type subjectAction int
@@ -51,16 +93,16 @@ var aclRules = [...]aclRule{
 var readShared = aclRule{"read", "DESCRIBE", 1 << kmsg.ACLOperationDescribe}
 
 // governing returns the topic whose ACLs apply to a subject, and the rule of an action.
-func (a *Authenticator) governing(action subjectAction, subject string) (string, aclRule) {
+func (u *user) governing(action subjectAction, subject string) (string, aclRule) {
 	_, name := schema.SplitSubject(subject)
 	topic, found := strings.CutSuffix(name, "-value")
 	if !found {
 		topic, found = strings.CutSuffix(name, "-key")
 	}
 	if !found || !IsTopicName(topic) {
-		topic = a.options.Topic
+		topic = u.topic
 	}
-	if action == actionRead && topic == a.options.Topic {
+	if action == actionRead && topic == u.topic {
 		return topic, readShared
 	}
 	return topic, aclRules[action]
@@ -96,8 +138,8 @@ func (u *user) Allowed(ctx context.Context, action subjectAction, subjects ...st
 		var unknown map[string]bool
 		for i, subject := range subjects {
 			topic, rule := u.governing(action, subject)
-			if operations, ok := u.verdict.operations.Load(topic); ok {
-				allowed[i] = operations.(int32)&rule.operations != 0
+			if operations, ok := u.Operations(topic); ok {
+				allowed[i] = operations&rule.operations != 0
 			} else if unknown == nil {
 				unknown = map[string]bool{topic: true}
 			} else {
@@ -107,74 +149,16 @@ func (u *user) Allowed(ctx context.Context, action subjectAction, subjects ...st
 		if unknown == nil {
 			return allowed, nil
 		}
-		for topics := range slices.Chunk(slices.Collect(maps.Keys(unknown)), topicsPerRequest) {
-			if err := u.load(ctx, topics); err != nil {
-				return nil, err
-			}
+		if err := u.Load(ctx, slices.Collect(maps.Keys(unknown))); err != nil {
+			return nil, registryError(err)
 		}
 	}
 }
 
-// load adds the authorized operations of topics to the user's verdict.
-func (u *user) load(ctx context.Context, topics []string) error {
-	s := u.session
-	if err := s.lock(ctx); err != nil {
-		return err
+// registryError gives an error of package saslcheck its code in Confluent's API.
+func registryError(err error) error {
+	if failure, ok := errors.AsType[*saslcheck.Error](err); ok {
+		return &state.Error{Code: failure.Status*100 + 1, Message: failure.Message}
 	}
-	defer s.unlock()
-	topics = slices.DeleteFunc(topics, func(topic string) bool {
-		_, loaded := u.verdict.operations.Load(topic) // by another request, while this one waited
-		return loaded
-	})
-	if len(topics) == 0 {
-		return nil
-	}
-	if v := s.current(u.options.Now()); v != nil && v.err != nil {
-		return v.err
-	}
-	if u.describe(topics) == nil {
-		return nil
-	}
-	// The connection was idle for too long, or its broker has failed.
-	if err := u.verify().err; err != nil {
-		return err
-	}
-	if err := u.describe(topics); err != nil {
-		u.options.Logger.Warn("the schema registry cannot check ACLs", "error", err)
-		return errUnavailable
-	}
-	return nil
-}
-
-// describe asks the broker for the authorized operations of topics, which need not exist. Source:
-// KIP-430.
-func (u *user) describe(topics []string) error {
-	request := &kmsg.MetadataRequest{Version: 8, IncludeTopicAuthorizedOperations: true}
-	for _, topic := range topics {
-		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
-	}
-	var response kmsg.MetadataResponse
-	u.session.closer.Reset(u.options.Brokers.Timeout)
-	defer u.session.closer.Reset(connectionIdleMax)
-	if err := u.session.conn.RoundTrip(request, &response); err != nil {
-		return err
-	}
-	results := map[string]int32{}
-	for _, t := range response.Topics {
-		switch err := kerr.ErrorForCode(t.ErrorCode); {
-		case t.Topic == nil:
-		case err == kerr.TopicAuthorizationFailed:
-			results[*t.Topic] = 0
-		case t.AuthorizedOperations != math.MinInt32: // the value of an omitted field
-			results[*t.Topic] = t.AuthorizedOperations
-		}
-	}
-	for _, topic := range topics {
-		operations, ok := results[topic]
-		if !ok {
-			return fmt.Errorf("the broker did not report the authorized operations of topic %s", topic)
-		}
-		u.verdict.operations.Store(topic, operations)
-	}
-	return nil
+	return err
 }

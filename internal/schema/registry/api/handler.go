@@ -73,7 +73,7 @@ func (q *request) serve() (body any, err error) {
 		return nil, err
 	}
 	if a := q.handler.options.Authenticator; a != nil {
-		if q.user, err = a.Authenticate(q.ctx, q.Request); err != nil {
+		if q.user, err = a.userOf(q.ctx, q.Request); err != nil {
 			return nil, err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/contract"
 	"odradek/internal/schema/serde"
+	"odradek/internal/security/saslcheck"
 )
 
 const (
@@ -38,14 +39,13 @@ type RegistryConfig struct {
 //
 // Each session has its own client and cache, because ACLs give each user a different view. It must
 // never send a user's Kafka credentials to a server that has not asked for them as an Odradek
-// registry; see identityTransport.
+// registry; see saslcheck.Transport.
 type RegistryConnection struct {
 	// Client is not cached.
 	*client.Client
 
-	lookups  *client.Client
-	serde    atomic.Pointer[serde.Serde]
-	identity identityTransport
+	lookups *client.Client
+	serde   atomic.Pointer[serde.Serde]
 }
 
 // ConnectRegistry returns the connection of the request's session, or nil if config is nil.
@@ -62,13 +62,20 @@ func ConnectRegistry(r *Request, config *RegistryConfig) (*RegistryConnection, e
 	return &s.connection, s.err
 }
 
+// usedKey is the context key of a *bool that is set if a request gets the user's credentials.
+type usedKey struct{}
+
 func (c *RegistryConnection) open(config RegistryConfig, authorization string,
 	page time.Duration) error {
-	c.identity.next = cmp.Or(config.Transport, http.DefaultTransport)
-	if config.Trusted {
-		c.identity.authorization = authorization
+	if config.Trusted && authorization != "" {
+		config.Transport = &saslcheck.Transport{Next: cmp.Or(config.Transport, http.DefaultTransport),
+			Authorization: func(request *http.Request) (string, error) {
+				if used, ok := request.Context().Value(usedKey{}).(*bool); ok {
+					*used = true
+				}
+				return authorization, nil
+			}}
 	}
-	config.Transport = &c.identity
 	var err error
 	if c.Client, err = client.New(config.Config); err != nil {
 		return err

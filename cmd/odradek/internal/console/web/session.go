@@ -13,8 +13,8 @@ import (
 type Session struct {
 	// User is the name that signed in. It is empty if all visitors share the session.
 	User string
-	// Authorization has the credentials of User as the value of that HTTP header. Only the
-	// connection to the schema registry (registry_connection.go) may use it.
+	// Authorization has the credentials of User as the value of that HTTP header. Only a
+	// saslcheck.Transport may send it.
 	Authorization string
 
 	client  *kgo.Client

@@ -1,13 +1,13 @@
-package api
+package saslcheck
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"odradek/internal/client/rawconn"
-	"odradek/internal/schema/registry/state"
 )
 
 // connectionIdleMax is how long a connection stays open for requests about further topics.
@@ -33,6 +33,7 @@ type verdict struct {
 	err     error
 	// operations maps the topics that were asked about to their authorized operations, an int32.
 	operations sync.Map
+	cluster    atomic.Int32
 }
 
 // current returns the verdict, or nil if it has expired.
@@ -55,5 +56,5 @@ func (s *authSession) lock(ctx context.Context) error {
 func (s *authSession) unlock() { <-s.turn }
 
 // errUnavailable omits the cause, which is logged, because anyone can provoke it.
-var errUnavailable = state.Errorf(codeUnavailable,
+var errUnavailable = errorf(http.StatusServiceUnavailable,
 	"check credentials and ACLs: no broker responded; retry when the cluster is reachable")

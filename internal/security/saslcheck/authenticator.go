@@ -1,9 +1,10 @@
-package api
+package saslcheck
 
 import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -12,22 +13,26 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/clientconfig"
-	"odradek/internal/schema/registry/state"
 	"odradek/internal/security/httpguard"
-	"odradek/internal/security/saslcheck"
 )
 
-// The error codes of authentication and authorization.
-const (
-	codeUnauthenticated = 40101
-	codeDenied          = 40301
-	codeThrottled       = 42901
-	codeUnavailable     = 50301
-)
+// Error is the reason why a request cannot be admitted.
+type Error struct {
+	// Status is that of the HTTP response.
+	Status  int
+	Message string
+}
+
+// Error implements error.
+func (e *Error) Error() string { return e.Message }
+
+func errorf(status int, format string, args ...any) error {
+	return &Error{status, fmt.Sprintf(format, args...)}
+}
 
 const (
-	// credentialLifetime is how long accepted credentials and their permissions are cached.
-	credentialLifetime = 5 * time.Second
+	// CredentialLifetime is how long accepted credentials and their permissions are cached.
+	CredentialLifetime = 5 * time.Second
 	// failureLifetime is how long a rejection or an outage is cached.
 	failureLifetime = time.Second
 	// sessionIdleMax is how long unused credentials stay exempt from the throttles.
@@ -38,30 +43,27 @@ const (
 	exchangesMax = 8
 )
 
-var errNoCredentials = state.Errorf(codeUnauthenticated, "the schema registry requires "+
-	"authentication: send your Kafka user and password as Basic credentials, or a bearer token")
-
-// AuthOptions configure an Authenticator. All fields are required.
-type AuthOptions struct {
-	// Brokers has a SASL listener and a timeout.
-	Brokers *saslcheck.Verifier
-	// Topic stores the schemas. Its ACLs govern whatever belongs to no other topic.
-	Topic  string
+// Options configure an Authenticator. Only WithCluster is optional.
+type Options struct {
+	// Brokers has a SASL listener.
+	Brokers *Verifier
+	// Server names the HTTP server in messages, as in "schema registry".
+	Server string
 	Logger *slog.Logger
 	Now    func() time.Time
+	// WithCluster makes User.Load also request the operations on the cluster.
+	WithCluster bool
 }
 
 // Authenticator presents a request's credentials to a broker, and asks that broker which operations
-// they permit on a topic. It never evaluates an ACL itself. It is safe for concurrent use. The
-// broker's audit log has a denied DESCRIBE for each topic that a list omits. See
-// docs/guides/schemas.md.
+// they permit on a topic. It never evaluates an ACL itself. It is safe for concurrent use.
 //
 // Invariants:
-//   - A broker's decision is used for at most credentialLifetime.
+//   - A broker's decision is used for at most CredentialLifetime.
 //   - An outage is never reported as a rejection or a denial.
 //   - Only a salted hash identifies cached credentials. No password or token is logged.
 type Authenticator struct {
-	options  AuthOptions
+	options  Options
 	lifetime context.Context
 	stop     context.CancelFunc
 	salt     string
@@ -84,14 +86,14 @@ type sessionKey [sha256.Size]byte
 
 // NewAuthenticator returns an authenticator without contacting the cluster. The caller must call
 // Close.
-func NewAuthenticator(o AuthOptions) *Authenticator {
+func NewAuthenticator(o Options) *Authenticator {
 	a := &Authenticator{options: o, salt: rand.Text(), sessions: map[sessionKey]*authSession{},
 		byClient:  httpguard.NewThrottle(50, time.Second),
 		byAccount: httpguard.NewThrottle(5, time.Minute),
 		attempts:  make(chan struct{}, exchangesMax), renewals: make(chan struct{}, exchangesMax)}
 	a.lifetime, a.stop = context.WithCancel(context.Background())
 	go func() { // exits on Close
-		for wait.Sleep(a.lifetime, 2*credentialLifetime) {
+		for wait.Sleep(a.lifetime, 2*CredentialLifetime) {
 			a.prune()
 		}
 	}()
@@ -101,8 +103,8 @@ func NewAuthenticator(o AuthOptions) *Authenticator {
 // Close closes the connections to the brokers.
 func (a *Authenticator) Close() { a.stop() }
 
-// user is the authenticated sender of one request.
-type user struct {
+// User is the authenticated sender of one request.
+type User struct {
 	*Authenticator
 	given   clientconfig.Credentials // Mechanism is set only for a token
 	address string                   // IP:PORT
@@ -111,21 +113,22 @@ type user struct {
 }
 
 // Name returns the user's name, for messages.
-func (u *user) Name() string {
-	if u.given.Mechanism == saslcheck.Bearer {
-		return saslcheck.TokenSubject(u.given.Password)
+func (u *User) Name() string {
+	if u.given.Mechanism == Bearer {
+		return TokenSubject(u.given.Password)
 	}
 	return u.given.User
 }
 
-// Authenticate returns the sender of a request. The error is a *state.Error.
-func (a *Authenticator) Authenticate(ctx context.Context, r *http.Request) (*user, error) {
-	u, header := &user{Authenticator: a, address: r.RemoteAddr}, r.Header.Get("Authorization")
+// Authenticate returns the sender of a request. The error is an *Error.
+func (a *Authenticator) Authenticate(ctx context.Context, r *http.Request) (*User, error) {
+	u, header := &User{Authenticator: a, address: r.RemoteAddr}, r.Header.Get("Authorization")
 	var basic bool
 	if scheme, token, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
-		u.given.Mechanism, u.given.Password = saslcheck.Bearer, strings.TrimSpace(token)
+		u.given.Mechanism, u.given.Password = Bearer, strings.TrimSpace(token)
 	} else if u.given.User, u.given.Password, basic = r.BasicAuth(); !basic {
-		return nil, errNoCredentials
+		return nil, errorf(http.StatusUnauthorized, "the %s requires authentication: send your Kafka "+
+			"user and password as Basic credentials, or a bearer token", a.options.Server)
 	}
 	key := sessionKey(sha256.Sum256([]byte(a.salt + header)))
 	u.session = a.session(key)

@@ -1,47 +1,46 @@
-package api
+package saslcheck
 
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/netip"
 	"slices"
 	"time"
 
-	"odradek/internal/schema/registry/state"
 	"odradek/internal/security/httpguard"
-	"odradek/internal/security/saslcheck"
 )
 
 // mechanismsLifetime is how long the list of the listener's mechanisms is cached.
 const mechanismsLifetime = time.Minute
 
 var (
-	errWrongPassword = state.Errorf(codeUnauthenticated,
+	errWrongPassword = errorf(http.StatusUnauthorized,
 		"authentication failed: the Kafka user name or password is incorrect")
-	errWrongToken = state.Errorf(codeUnauthenticated,
+	errWrongToken = errorf(http.StatusUnauthorized,
 		"authentication failed: the token is invalid or has expired")
 )
 
 // verify presents the credentials to a broker, and stores the verdict. The caller holds the
 // session's lock. The request's context does not apply, because other requests wait for the result,
 // and because a client could otherwise hang up to escape the throttles.
-func (u *user) verify() *verdict {
-	ctx, cancel := context.WithTimeout(u.lifetime, u.options.Brokers.Timeout)
+func (u *User) verify() *verdict {
+	ctx, cancel := context.WithTimeout(u.lifetime, u.options.Brokers.timeout())
 	defer cancel()
 	s, err := u.session, u.attempt(ctx)
-	failure, explained := errors.AsType[*state.Error](err)
+	failure, explained := errors.AsType[*Error](err)
 	switch {
 	case err == nil:
 		s.decided = true
 	case !explained:
-		u.options.Logger.Warn("the schema registry cannot verify credentials", "error", err)
+		u.options.Logger.Warn("the "+u.options.Server+" cannot verify credentials", "error", err)
 		err = errUnavailable
-	case failure.Code == codeUnauthenticated:
-		u.options.Logger.Warn("schema registry authentication failed", "user", truncate(u.Name()),
+	case failure.Status == http.StatusUnauthorized:
+		u.options.Logger.Warn(u.options.Server+" authentication failed", "user", truncate(u.Name()),
 			"client", u.address)
 		s.decided, s.mechanism = true, ""
 	}
-	v := &verdict{err: err, expires: u.options.Now().Add(credentialLifetime)}
+	v := &verdict{err: err, expires: u.options.Now().Add(CredentialLifetime)}
 	if err != nil {
 		v.expires = u.options.Now().Add(failureLifetime)
 	}
@@ -50,7 +49,7 @@ func (u *user) verify() *verdict {
 }
 
 // attempt calls connect within the limits on concurrency and on guesses.
-func (u *user) attempt(ctx context.Context) error {
+func (u *User) attempt(ctx context.Context) error {
 	slots := u.attempts
 	if u.session.mechanism != "" {
 		slots = u.renewals
@@ -66,7 +65,7 @@ func (u *user) attempt(ctx context.Context) error {
 	}
 	refund, wait := u.charge()
 	if wait > 0 {
-		return state.Errorf(codeThrottled, "too many failed authentications from this address; "+
+		return errorf(http.StatusTooManyRequests, "too many failed authentications from this address; "+
 			"retry in %v", wait.Truncate(time.Second)+time.Second)
 	}
 	err := u.connect(ctx)
@@ -77,12 +76,12 @@ func (u *user) attempt(ctx context.Context) error {
 }
 
 // charge counts an attempt against the throttles, or returns the time to wait.
-func (u *user) charge() (refund func(), wait time.Duration) {
+func (u *User) charge() (refund func(), wait time.Duration) {
 	address, _ := netip.ParseAddrPort(u.address) // invalid addresses share a key
 	now, client := u.options.Now(), httpguard.ClientKey(address.Addr().Unmap())
 	account := client + " " + truncate(u.given.User)
 	refundClient := func() { u.byClient.Refund(client) }
-	if wait = u.byClient.Take(client, now); wait > 0 || u.given.Mechanism == saslcheck.Bearer {
+	if wait = u.byClient.Take(client, now); wait > 0 || u.given.Mechanism == Bearer {
 		return refundClient, wait
 	}
 	if wait = u.byAccount.Take(account, now); wait > 0 {
@@ -93,15 +92,15 @@ func (u *user) charge() (refund func(), wait time.Duration) {
 
 // connect opens the session's connection. Basic credentials do not name a mechanism, and a user
 // need not have a password for each, so it tries all that are enabled.
-func (u *user) connect(ctx context.Context) error {
+func (u *User) connect(ctx context.Context) error {
 	wrong, known := errWrongPassword, u.session.mechanism
-	candidates := saslcheck.PasswordMechanisms
-	if u.given.Mechanism == saslcheck.Bearer {
-		wrong, candidates = errWrongToken, []string{saslcheck.Bearer}
+	candidates := PasswordMechanisms
+	if u.given.Mechanism == Bearer {
+		wrong, candidates = errWrongToken, []string{Bearer}
 	}
 	if known != "" {
 		if accepted, err := u.connectWith(ctx, known); accepted ||
-			err != nil && !errors.Is(err, saslcheck.ErrNotVerifiable) {
+			err != nil && !errors.Is(err, ErrNotVerifiable) {
 			return err
 		}
 	}
@@ -112,8 +111,8 @@ func (u *user) connect(ctx context.Context) error {
 	candidates = slices.DeleteFunc(slices.Clone(candidates),
 		func(name string) bool { return !slices.Contains(enabled, name) })
 	if len(candidates) == 0 {
-		return state.Errorf(codeUnauthenticated, "authentication failed: the cluster accepts only "+
-			"%v; send a bearer token for OAUTHBEARER, and Basic credentials for the others", enabled)
+		return errorf(http.StatusUnauthorized, "authentication failed: the cluster accepts only %v; "+
+			"send a bearer token for OAUTHBEARER, and Basic credentials for SCRAM or PLAIN", enabled)
 	}
 	for _, name := range candidates {
 		if accepted, err := u.connectWith(ctx, name); accepted || err != nil {
@@ -124,10 +123,10 @@ func (u *user) connect(ctx context.Context) error {
 }
 
 // connectWith tries one mechanism. A rejection is not an error.
-func (u *user) connectWith(ctx context.Context, name string) (accepted bool, err error) {
+func (u *User) connectWith(ctx context.Context, name string) (accepted bool, err error) {
 	given := u.given
 	given.Mechanism = name
-	mechanism, wellFormed := saslcheck.Mechanism(given)
+	mechanism, wellFormed := Mechanism(given)
 	if !wellFormed {
 		return false, nil
 	}
@@ -140,9 +139,9 @@ func (u *user) connectWith(ctx context.Context, name string) (accepted bool, err
 		return true, nil
 	}
 	closeConn()
-	if errors.Is(err, saslcheck.ErrNotVerifiable) {
+	if errors.Is(err, ErrNotVerifiable) {
 		u.setMechanisms(nil, time.Time{}) // the listener has changed
-	} else if saslcheck.IsRejection(err) {
+	} else if IsRejection(err) {
 		err = nil
 	}
 	return false, err
