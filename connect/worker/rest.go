@@ -15,11 +15,18 @@ import (
 	"odradek/internal/client/gateway/franz"
 )
 
-// API configures the REST API. The zero value serves plain HTTP to every local user.
+// API configures the REST API. The zero value serves plain HTTP on a loopback address.
+//
+// Connectors have the worker's permissions in the cluster. A worker that has credentials but no
+// Users therefore requires the SASL credentials of a Kafka user, whose ACLs must allow the request.
+// If it has only a client certificate, it serves nothing but /health.
 type API struct {
 	// Users maps names to passwords for HTTP basic authentication. It is required unless the
 	// listener has a loopback address. Every user may do everything.
 	Users map[string]string
+	// RequireAuthentication is for credentials that Serve cannot see, such as the certificate of a
+	// kgo.Dialer. The options kgo.SASL and kgo.DialTLSConfig need no such hint.
+	RequireAuthentication bool
 	// TLS, if set, enables HTTPS.
 	TLS *tls.Config
 	// SetLogLevel, if set, lets PUT /admin/loggers/root change the level of Config.Logger.
@@ -55,6 +62,10 @@ func Serve(ctx context.Context, listener net.Listener, config Config, api API) e
 		}}
 	if err := server.Check(listener.Addr()); err != nil {
 		return err
+	}
+	if len(api.Users) == 0 {
+		server.signIn = newSignIn(client, api, w.config.ConfigTopic, server.Logger)
+		defer server.signIn.close()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	served := make(chan error, 1)

@@ -27,7 +27,10 @@ func (a *restServer) Handler() http.Handler {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Cache-Control", "no-store")
 		if err := a.admit(w.Header(), r); err != nil {
-			a.Logger.Warn("REST request rejected", "client", r.RemoteAddr, "error", err)
+			// Odradek's clients begin each sign-in with a request that has no credentials.
+			if w.Header().Get("WWW-Authenticate") != signInChallenge {
+				a.Logger.Warn("REST request rejected", "client", r.RemoteAddr, "error", err)
+			}
 			writeError(w, err)
 			return
 		}
@@ -65,6 +68,8 @@ func (a *restServer) admit(header http.Header, r *http.Request) error {
 	case len(a.Users) > 0 && !isProbe(r) && !a.authenticate(r):
 		header.Set("WWW-Authenticate", `Basic realm="connect", charset="UTF-8"`)
 		return connectapi.Errorf(http.StatusUnauthorized, "A valid user name and password are required")
+	case a.signIn != nil && !isProbe(r):
+		return a.signIn.admit(header, r)
 	}
 	return nil
 }

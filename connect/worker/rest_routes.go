@@ -37,6 +37,8 @@ type restServer struct {
 	Logger      *slog.Logger
 	SetLogLevel func(slog.Level)
 
+	// signIn is nil if there are Users, or if the worker has no credentials.
+	signIn        *signIn
 	levelModified atomic.Pointer[int64]
 }
 

@@ -42,7 +42,7 @@ func newPipeline(t *testing.T, binary string) *pipeline {
 	p := &pipeline{cluster: newCluster(t, binary), postgres: testserver.Postgres(t),
 		endpoint: newEndpoint(t), registry: loopback.MustFreeAddress(t),
 		worker: loopback.MustFreeAddress(t)}
-	p.api = &connectapi.Client{URL: "http://" + p.worker}
+	p.api = &connectapi.Client{URL: "http://" + p.worker, User: "app", Password: password}
 	server := httptest.NewServer(p.endpoint)
 	t.Cleanup(server.Close)
 	p.endpointURL = server.URL

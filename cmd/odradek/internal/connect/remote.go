@@ -48,7 +48,7 @@ func newRemote(c *cli.Console, command *cobra.Command, body action) *remote {
 	flags.StringVar(&r.flags.URL, "url", "", "`URL` of any worker\n(default $"+
 		cli.ConnectURLVariable+", or http://"+listenDefault+")")
 	flags.StringVar(&r.flags.User, "user", "",
-		"API user `NAME` (default $"+cli.ConnectUserVariable+")")
+		"API or Kafka user `NAME`\n(default $"+cli.ConnectUserVariable+")")
 	flags.StringVar(&r.flags.PasswordFile, "password-file", "",
 		"`FILE` that contains the API password\n"+
 			"(default $"+cli.ConnectPasswordVariable+", or a prompt)")
@@ -102,6 +102,9 @@ func (r *remote) approve(ctx context.Context, guard *safety.Guard, effects ...st
 
 // explain adds a hint to the errors that all commands share.
 func (r *remote) explain(err error) error {
+	if usage, ok := errors.AsType[*cli.UsageError](err); ok { // from loading Kafka credentials
+		return usage
+	}
 	if failure, ok := errors.AsType[*url.Error](err); ok {
 		hint := "start one with `odradek connect worker`, or pass --url; " + r.runHint()
 		if failure.Timeout() {
@@ -113,7 +116,8 @@ func (r *remote) explain(err error) error {
 			Message: fmt.Sprintf("cannot reach a worker at %s: %v", r.URL, failure.Err)}
 	}
 	err = hintOn(err, http.StatusUnauthorized,
-		"pass --user, and --password-file or $"+cli.ConnectPasswordVariable)
+		"pass --user, and --password-file or $"+cli.ConnectPasswordVariable+
+			"; a worker without --api-users gets the cluster's credentials if --url or a profile names it")
 	return hintOn(err, http.StatusNotFound,
 		"`odradek connect list` shows the connectors; "+r.runHint())
 }

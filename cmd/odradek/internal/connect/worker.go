@@ -39,6 +39,10 @@ Workers with the same --group share their connectors and take over each other's 
 all state in topics. Connectors can use only the directories, HTTP hosts and environment variables
 that the --allow flags name. Listening on an address other than loopback requires --api-users.
 
+Without --api-users, a worker that has credentials for the cluster requires those of a Kafka user,
+as Basic credentials or a bearer token. Viewing needs Read on GROUP-configs or DescribeConfigs on
+the cluster, and changes need Write or Alter. Kerberos and client certificates need --api-users.
+
 FILE is a worker properties file, such as connect-distributed.properties. Flags take precedence.
 
 All workers of a group need the same plugins, --allow flags, files and variables. Their topics are
@@ -57,7 +61,7 @@ The API has these paths, in which C is /connectors/NAME:
   C/tasks, C/tasks/N/status, C/tasks/N/restart, C/topics, C/topics/reset
   /connector-plugins, /connector-plugins/CLASS/config, /connector-plugins/CLASS/config/validate
 
-Only /health is exempt from --api-users. The files of the --api flags are read once, at startup.
+Only /health needs no credentials. The files of the --api flags are read once, at startup.
 A request times out after 30 s, and a change that timed out may still take effect.`,
 		Example: cli.Examples(
 			"odradek connect worker --allow-dir /var/log/shop --allow-env 'SHOP_*'",
@@ -110,6 +114,7 @@ func (f *workerFlags) serve(ctx context.Context) error {
 	if config.ClientOptions, err = f.clientOptions(ctx); err != nil {
 		return err
 	}
+	api.RequireAuthentication = f.Security.HasCertificate()
 	listener, err := net.Listen("tcp", f.listen)
 	if err != nil {
 		return &cli.Error{Message: err.Error(), Hint: "pass a free address with --listen HOST:PORT"}

@@ -148,6 +148,10 @@ var ErrNoWorker = errors.New("the profile has no Connect worker")
 func (f *WorkerFlags) Resolve(c *cli.Console, urlGiven bool) error {
 	rivals := append([]string{cli.ConnectURLVariable}, clusterVariables...)
 	p, err := f.Profile.choose(c, urlGiven, rivals)
+	// Any local user can listen on the default address, so it gets no Kafka password unasked.
+	if p.Name+f.URL+c.Getenv(cli.ConnectURLVariable) != "" {
+		f.cluster = &Connector{Console: c, profileFlag: ProfileFlag{new(cmp.Or(p.Name, noProfile))}}
+	}
 	switch own := p.values[connectURLKey]; {
 	case err != nil:
 		return err
@@ -164,7 +168,11 @@ func (f *WorkerFlags) Resolve(c *cli.Console, urlGiven bool) error {
 }
 
 // DefaultWorker makes f select the profile's worker, unless it selects another. Call Load first.
-func (k *Connector) DefaultWorker(f *WorkerFlags) { f.adopt(k.profile) }
+// The worker gets k's credentials if it asks for those of a Kafka user.
+func (k *Connector) DefaultWorker(f *WorkerFlags) {
+	f.cluster = k
+	f.adopt(k.profile)
+}
 
 func (f *WorkerFlags) adopt(p profile) {
 	own := p.values[connectURLKey]

@@ -63,6 +63,11 @@ type Security struct {
 	tickets *kerberos.Client
 }
 
+// HasCertificate reports whether connections can present a client certificate.
+func (s *Security) HasCertificate() bool {
+	return s.TLS != nil && len(s.TLS.Client("").Certificates) > 0
+}
+
 func (f *securityFlags) wantsTLS() bool { return f.tls || f.ca+f.certificate+f.key != "" }
 
 func (f *securityFlags) wantsSASL() bool {

@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/connectapi"
+	"odradek/internal/security/saslcheck"
 	"odradek/netio/certs"
 )
 
@@ -25,6 +27,8 @@ type WorkerFlags struct {
 	// Profile is read by Resolve.
 	Profile ProfileFlag
 	adopted profile
+	// cluster, if set, has the credentials for a worker that asks for those of a Kafka user.
+	cluster *Connector
 }
 
 // Target names the worker and its profile, for a prompt.
@@ -59,6 +63,11 @@ func (f *WorkerFlags) Client(
 		transport.TLSClientConfig = profile.Client(u.Hostname())
 	}
 	client.Transport = transport
+	if k := f.cluster; k != nil {
+		load := sync.OnceValues(func() (string, error) { return k.loadAuthorization(ctx) })
+		client.Transport = &saslcheck.Transport{Next: transport,
+			Authorization: func(*http.Request) (string, error) { return load() }}
+	}
 	if client.User = f.User; f.adopted.Name == "" {
 		client.User = cmp.Or(f.User, c.Getenv(cli.ConnectUserVariable))
 	}
@@ -69,4 +78,14 @@ func (f *WorkerFlags) Client(
 		client.Password, err = cli.PromptSecret(ctx, "Password for "+client.User+": ")
 	}
 	return client, err
+}
+
+// loadAuthorization is like authorization, for a command that need not have read its settings.
+func (k *Connector) loadAuthorization(ctx context.Context) (string, error) {
+	if k.Security == nil {
+		if _, _, err := k.settings(); err != nil {
+			return "", err
+		}
+	}
+	return k.authorization(ctx)
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/client/connectapi"
+	"odradek/internal/security/saslcheck"
 )
 
 // Connect has no ACLs, so the console requires these operations on the cluster resource instead.
@@ -57,8 +59,15 @@ func guardWorker(worker *connectapi.Client, needed kmsg.ACLOperation,
 		if name == "" && r.PathValue("name") != "" { // an empty name would select another REST route
 			return web.NotFound("The connector's name is empty.")
 		}
-		return handler(&connectorRequest{Request: r, worker: worker, name: name,
+		return handler(&connectorRequest{Request: r, worker: asVisitor(r, *worker), name: name,
 			path:      web.Path("connectors", name),
 			canChange: slices.Contains(allowed, changeOperation) && !r.ReadOnly()})
 	}
+}
+
+// asVisitor returns a client that signs in as the request's user if the worker asks for that.
+func asVisitor(r *web.Request, worker connectapi.Client) *connectapi.Client {
+	worker.Transport = &saslcheck.Transport{Next: cmp.Or(worker.Transport, http.DefaultTransport),
+		Authorization: func(*http.Request) (string, error) { return r.Session.Authorization, nil }}
+	return &worker
 }

@@ -1,13 +1,16 @@
 package console
 
 import (
+	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"sync"
 	"testing"
 	"time"
 
+	"odradek/internal/client/connectapi"
 	"odradek/internal/schema/registry"
 	"odradek/internal/schema/registry/api"
 	"odradek/internal/schema/registry/registrytest"
@@ -41,6 +44,22 @@ func TestRegistryIdentity(t *testing.T) {
 			`required user_root="root" user_ann="ann";`))
 	t.Run("own", func(t *testing.T) { testOwnRegistry(t, cluster.Addr(1)) })
 	t.Run("other", func(t *testing.T) { testOtherRegistries(t, cluster.Addr(1)) })
+	t.Run("workers", func(t *testing.T) { testWorkerIdentity(t, cluster.Addr(1)) })
+}
+
+func testWorkerIdentity(t *testing.T, broker string) {
+	for realm, status := range map[string]int{"Odradek Connect worker": 303, "connect": 502} {
+		worker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if user, password, _ := r.BasicAuth(); user != "root" || password != "root" {
+				w.Header().Set("WWW-Authenticate", `Basic realm="`+realm+`"`)
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			io.WriteString(w, "{}")
+		}))
+		t.Cleanup(worker.Close)
+		c := startConsole(t, Config{Connect: &connectapi.Client{URL: worker.URL}}, broker).as("root")
+		c.send("POST", "/connectors/db/resume", "").expect(status)
+	}
 }
 
 func testOwnRegistry(t *testing.T, broker string) {

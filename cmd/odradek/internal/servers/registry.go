@@ -80,6 +80,12 @@ func runRegistry(ctx context.Context, o *registryOptions, k *connection.Connecto
 	if err != nil {
 		return err
 	}
+	if k.Security.SASL == nil && k.Security.HasCertificate() && !o.allowUnauthenticated {
+		return &cli.Error{
+			Message: "the registry cannot verify its clients without SASL, so every local user would " +
+				"have the permissions of its certificate",
+			Hint: "connect to a SASL listener, or pass --allow-unauthenticated"}
+	}
 	server, err := o.listen()
 	if err != nil {
 		return err
