@@ -1,5 +1,5 @@
-// Package httpguard has the defences that the web console and the schema registry share: against
-// other web sites, password guessing and too many connections.
+// Package httpguard has the defences that Odradek's HTTP servers share: against other web sites,
+// password guessing and too many connections.
 //
 // It knows nothing about Kafka.
 package httpguard
