@@ -18,6 +18,8 @@ import (
 // fileBytesMax is Kafka's default segment.bytes.
 const fileBytesMax = 1 << 30
 
+const fileMode, directoryMode = 0o640, 0o750 // as in the log directories
+
 // logWriter writes a partition's .log files into a hidden directory, and renames that when it is
 // complete. Brokers rebuild the indexes.
 type logWriter struct {
@@ -39,7 +41,7 @@ func newLogWriter(path string, m *remote.Manifest, receipt Receipt) (w *logWrite
 	receipt.Start, receipt.End = m.Start, m.Start
 	w = &logWriter{path: path, manifest: m, receipt: receipt, open: map[kafka.ProducerID]bool{},
 		out: bufio.NewWriterSize(nil, 1<<20)}
-	if err = os.MkdirAll(filepath.Dir(path), 0o777); err == nil {
+	if err = os.MkdirAll(filepath.Dir(path), directoryMode); err == nil {
 		w.temporary, err = os.MkdirTemp(filepath.Dir(path), ".download-")
 	}
 	return w, err
@@ -139,7 +141,7 @@ func (w *logWriter) roll(base kafka.Offset) (err error) {
 
 func (w *logWriter) create(name string) (err error) {
 	w.file, err = os.OpenFile(filepath.Join(w.temporary, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL,
-		0o666)
+		fileMode)
 	w.out.Reset(w.file)
 	return err
 }

@@ -188,6 +188,9 @@ func (f *fixture) download(to Target) (d Downloaded, lines []string) {
 	for _, file := range files {
 		data, err := os.ReadFile(file)
 		suite.NoError(f.test, err)
+		if mode := suite.Must(os.Stat(file)).Mode(); mode&0o027 != 0 {
+			f.test.Errorf("%s has mode %v", file, mode)
+		}
 		lines = append(lines, filepath.Base(file))
 		suite.NoError(f.test, (&remote.Segment{Batches: data}).Each(func(b batch.Batch) error {
 			line := fmt.Sprintf("epoch %d producer %d:", b.LeaderEpoch(), b.ProducerID())
