@@ -5,8 +5,11 @@ import (
 	"odradek/broker/internal/tiering"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 )
 
 // readState loads the partition, or checks that its state still matches the stored state. It
@@ -65,7 +68,7 @@ func (p *partition) load(t *task.Task, stored persister.State) {
 // initialOffset applies share.auto.offset.reset. It closes the partition on an error.
 func (p *partition) initialOffset(t *task.Task) kafka.Offset {
 	h, policy := p.hosted, p.config.OffsetReset
-	if policy.Earliest {
+	if policy.Earliest || p.mayHaveLostItsStart() {
 		return h.Log.FlushedStartOffset()
 	}
 	for !h.IsSettled() { // a new leader's high watermark may lag
@@ -93,6 +96,24 @@ func (p *partition) initialOffset(t *task.Task) kafka.Offset {
 		return found.Offset
 	}
 	return latest
+}
+
+// mayHaveLostItsStart reports whether the log still reaches back to a restore, and the group has no
+// share.auto.offset.reset of its own. A group that first ran after the last upload has lost both
+// that setting and its state. It looks like a new group, but the default would skip its jobs.
+func (p *partition) mayHaveLostItsStart() bool {
+	img, id := p.handler.Image, p.hosted.Partition
+	_, chosen := img.Config(image.GroupResource(p.key.Group)).Get(config.GroupShareAutoOffsetReset)
+	topic := img.TopicByID(id.Topic)
+	if chosen || topic == nil {
+		return false
+	}
+	ancestors, _ := ancestry.DecodeAncestors([]byte(topic.Ancestry)) // the controller has encoded it
+	if len(ancestors) == 0 {
+		return false
+	}
+	restoredEnd := ancestors[len(ancestors)-1].End(int32(id.Partition))
+	return int64(p.hosted.Log.FlushedStartOffset()) <= restoredEnd
 }
 
 func rangesOf(stored persister.State) []sharepartition.Range {

@@ -90,7 +90,9 @@ func shareGroupDefinitions() []Definition {
 		{Name: GroupShareAutoOffsetReset, Type: String, Default: "latest", Importance: Medium,
 			check: check{kind: offsetReset},
 			Doc: "Where a share group starts in a partition for which it has no state. by_duration" +
-				" takes an ISO 8601 duration: by_duration:PT1H starts one hour ago."},
+				" takes an ISO 8601 duration: by_duration:PT1H starts one hour ago. If it is unset," +
+				" the group starts at the earliest offset of a partition that still has records from a" +
+				" restore."},
 		{Name: GroupShareIsolationLevel, Type: String, Default: "read_uncommitted", Importance: Medium,
 			check: either("read_committed", "read_uncommitted"),
 			Doc: "Whether a share group receives all records, or skips aborted transactions and" +

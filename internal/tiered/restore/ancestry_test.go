@@ -369,9 +369,26 @@ func (s *site) configureQueue(group string) {
 	suite.NoError(s, err)
 }
 
+// Neither group has progress in the store, but "recent" has chosen to start at the latest offset.
 func testUnknownQueues(t *testing.T, p platform) {
 	s := start(t, p.store)
-	s.createPlaceholders()
-	s.resetQueue("running", "events", 0)
-	s.expectText(s.restore(restore.Options{}).Warnings, "these queues: recent, running.")
+	s.restore(restore.Options{})
+	s.produce(s.client, "events", 0, "end=")
+	s.expectText(s.consume(s.connect(kgo.ShareGroup("lost"), kgo.ConsumeTopics("events"))),
+		"0:a", "1:b", "2:c")
+
+	recent := s.connect(kgo.ShareGroup("recent"), kgo.ConsumeTopics("events"))
+	var got []*kgo.Record
+	s.eventually(func() error {
+		s.produce(s.client, "events", 0, "new")
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		if got = recent.PollFetches(ctx).Records(); len(got) == 0 {
+			return errors.New("the group has received nothing")
+		}
+		return nil
+	})
+	if string(got[0].Value) != "new" {
+		t.Errorf("the group has started at offset %d", got[0].Offset)
+	}
 }

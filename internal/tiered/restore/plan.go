@@ -136,10 +136,7 @@ func (p *Plan) planWhole(t *task.Task) error {
 	if err := p.checkSchemaIDs(); err != nil {
 		return err
 	}
-	if err := p.planOffsets(t); err != nil {
-		return err
-	}
-	return p.reportUnknownQueues(t)
+	return p.planOffsets(t)
 }
 
 func (p *Plan) hasTopic(name string) bool {

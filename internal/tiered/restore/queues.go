@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -21,7 +20,8 @@ import (
 
 // A share group gets a start offset in every partition of each topic that it has consumed. Without
 // one, share.auto.offset.reset would skip the records that are there when a member joins. If the
-// store lacks a partition's state, its records are therefore delivered again.
+// store lacks a partition's state, its records are therefore delivered again. A group of which the
+// store knows nothing gets them from the broker; see initialOffset in package share.
 
 // queue is the progress of a share group in a topic.
 type queue struct {
@@ -159,40 +159,6 @@ func (p *Plan) reportQueues(topic *Topic) {
 				"members start", q.Group, unknown, len(topic.Partitions), topic.Name)
 		}
 	}
-}
-
-// reportUnknownQueues warns of the share groups that have no progress in the store, but settings in
-// the backup or workers that have reached this cluster. Nothing shows any others.
-func (p *Plan) reportUnknownQueues(t *task.Task) error {
-	if p.options.SkipOffsets || p.backup == nil || p.backup.state.Prepared || len(p.pending()) == 0 {
-		return nil
-	}
-	listed, err := p.listGroups(t)
-	if err != nil {
-		return err
-	}
-	var names []string
-	for _, g := range listed {
-		if strings.EqualFold(g.GroupType, "share") {
-			names = append(names, g.Group)
-		}
-	}
-	for _, c := range p.source.Configs {
-		ofGroup := kmsg.ConfigResourceType(c.ResourceType) == kmsg.ConfigResourceTypeGroupConfig
-		if ofGroup && strings.HasPrefix(c.Name, "share.") {
-			names = append(names, c.Resource)
-		}
-	}
-	known := p.groupsOf(slices.Concat(p.Topics, p.backup.topics))
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(known, name) })
-	slices.Sort(names)
-	if len(names) > 0 {
-		p.warnf("no progress is restored for these queues: %s. Unless its share.auto.offset.reset is "+
-			"earliest, each can SKIP the restored jobs. Afterwards, stop its workers, and run `odradek "+
-			"queues create QUEUE --topic TOPIC` and `odradek queues reset QUEUE --to earliest --execute`",
-			listNames(slices.Compact(names)))
-	}
-	return nil
 }
 
 // queueOf returns a group's queue if that is yet to be restored, or nil.

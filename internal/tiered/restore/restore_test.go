@@ -382,6 +382,30 @@ func TestShorterDefaultRetentionDeletesNothing(t *testing.T) {
 		Configs: map[string]string{"retention.ms": "5"}}, "created it with other configs")
 }
 
+func TestExpiredRecordsRequireARetention(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("events", 1, "retention.ms=3600000")
+	old.produce(old.client, "events", 0, "a")
+	old.awaitUploads("events")
+	old.Kill()
+	s := start(t, old.store)
+	objections := func(configs map[string]string) []string {
+		plan, err := s.plan(restore.Options{Topics: []string{"events"}, Configs: configs})
+		suite.NoError(s, err)
+		return plan.Objections
+	}
+	none := objections(nil)
+	s.clockError = 2 * time.Hour
+	s.expectText(objections(nil), "choose a retention with -c retention.ms=VALUE")
+	for _, chosen := range []string{"-1", "3600000"} {
+		none = append(none, objections(map[string]string{"retention.ms": chosen})...)
+	}
+	if len(none) > 0 {
+		t.Errorf("got %q", none)
+	}
+}
+
 func TestDeletionAfterARestoreDeletesTheOffsets(t *testing.T) {
 	t.Parallel()
 	store, _ := lostCluster(t)

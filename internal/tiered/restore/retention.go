@@ -22,8 +22,6 @@ import (
 
 const (
 	cleanupPolicy, retentionMs, retentionBytes = "cleanup.policy", "retention.ms", "retention.bytes"
-	// expiryDelayMs is more than a running cluster takes to delete an expired segment.
-	expiryDelayMs = 60 * 60 * 1000
 )
 
 // effectiveConfigs returns a topic's settings once the backup's defaults have been restored.
@@ -94,9 +92,20 @@ func (p *Plan) checkCleanup(topic *Topic, effective map[string]string,
 	if err == nil && limit >= 0 && slices.ContainsFunc(manifests, func(m *remote.Manifest) bool {
 		return m.Total().Bytes-m.Entries[0].Bytes >= limit
 	}) {
-		p.warnf("topic %s exceeds its %s of %v, so its oldest records will be deleted from the store; "+
-			"to keep them, pass -c %[2]s=-1", topic.Name, retentionBytes, units.ByteSize(limit))
+		p.reportExpiry(retentionBytes, fmt.Sprintf("topic %s exceeds its %s of %v, so its oldest "+
+			"records will be deleted from the store", topic.Name, retentionBytes, units.ByteSize(limit)))
 	}
+}
+
+// reportExpiry objects to a retention setting that would delete restored records, of which the
+// store has the only copy. It merely warns if the user has chosen the value for this restore, and
+// in a rehearsal, which deletes nothing from the original store.
+func (p *Plan) reportExpiry(setting, text string) {
+	if _, chosen := p.options.Configs[setting]; chosen || p.announced.Rehearsal {
+		p.warnf("%s; to keep them, pass -c %s=-1", text, setting)
+		return
+	}
+	p.objectf("%s; choose a retention with -c %s=VALUE, where -1 keeps them", text, setting)
 }
 
 // compareClocks sets aheadMs. A new cluster has no recorded time, and trusts a wrong clock.
@@ -131,11 +140,10 @@ func (p *Plan) objectToClock() {
 
 func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int64) {
 	now := p.client.Now()
-	oldest, longerBefore := now, false
+	oldest := now
 	for _, m := range manifests {
 		first := m.Entries[0].Newest()
 		oldest = min(oldest, first)
-		longerBefore = longerBefore || int64(partitionOf(m).Uploaded-first)-expiryDelayMs > limitMs
 		if p.aheadMs > 0 && int64(now-first)+p.aheadMs > limitMs {
 			p.objectToClock()
 		}
@@ -146,10 +154,5 @@ func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int6
 	text := fmt.Sprintf("topic %s has records from %v, but its %s is %d, so those before %v will be "+
 		"deleted from the store", topic.Name, units.Timestamp(oldest), retentionMs, limitMs,
 		units.Timestamp(now-kafka.Timestamp(limitMs)))
-	if _, own := topic.configs[retentionMs]; !own && longerBefore {
-		p.Objections = append(p.Objections, text+". That is this cluster's default, and the topic's "+
-			"cluster kept them longer; choose a retention with -c "+retentionMs+"=VALUE")
-	} else {
-		p.Warnings = append(p.Warnings, text+"; to keep them, pass -c "+retentionMs+"=-1")
-	}
+	p.reportExpiry(retentionMs, text)
 }

@@ -33,6 +33,9 @@ A restored topic is tiered, even if that had been disabled. The leaders of a com
 download it in full before they serve. Committed offsets are lowered to the restored end. A queue
 keeps its acknowledgements and delivery counts as of the last upload.
 
+If a topic's retention would delete restored records at once, nothing is restored. Choose a
+retention with -c, or pass --force to keep each topic's own and lose those records.
+
 --all restores every tiered topic that was live, the state of schema registries, connectors and
 stream applications, and the metadata backup: configs, ACLs, quotas, untiered topics (empty), and
 SCRAM users if you have the encryption key. The key comes from --encryption-key-file or
