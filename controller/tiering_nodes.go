@@ -59,8 +59,8 @@ func (v View) TieringRejection(code kafka.ErrorCode) error {
 	}
 	return errors.New(topics + ", but this node has no object store; set " +
 		config.RemoteStorageURL + " to the cluster's store, and do not set " +
-		config.RemoteSystemEnable + "=false. A standalone node's default store is its first log" +
-		` directory plus "-remote"`)
+		config.RemoteSystemEnable + "=false. If a standalone node had no such setting, put back" +
+		` its store, which is its first log directory plus "-remote"`)
 }
 
 // checkTieringVoter returns an error if the tiered topics prevent a node from becoming a voter.

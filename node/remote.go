@@ -2,11 +2,9 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"odradek/core/metadata/config"
@@ -60,73 +58,48 @@ func (r *runner) checkRehearsal(ctx context.Context) error {
 	return nil
 }
 
-// configureDefaultStore turns tiered storage off if a standalone node's default directory is
-// unsuitable. Topics then cannot be tiered, which is better than losing their only copy.
+// configureDefaultStore turns tiered storage off in a standalone node without remote.storage.url.
+// Its default directory shares the logs' disk, and backups of the log directories omit it, although
+// it would have the only copy of offloaded records. It therefore serves only as the scratch store
+// of a rehearsal, or if it has objects, which Odradek 0.6 stored there.
 func (r *runner) configureDefaultStore() error {
-	url, _, _ := r.layers().BrokerValue(config.RemoteStorageURL)
-	if url != "" || !r.node.Remote.Enabled {
+	if !r.node.Remote.IsDefault {
 		return nil
 	}
 	at, _ := config.ParseRemoteURL(r.node.Remote.URL) // the default is valid
-	logDir, checked := r.node.LogDirs[0], make(chan error, 1)
-	go func() { checked <- checkDefaultStore(at.Directory, logDir, deviceOf) }()
-	var reason error
-	select {
-	case reason = <-checked:
-	case <-time.After(defaultStoreTimeout):
-	}
-	if reason == nil {
+	rehearses := r.node.Remote.RehearsalURL != ""
+	if rehearses || mayHaveObjects(at.Directory) {
 		// The CLI takes the URL from DescribeConfigs, and has another working directory.
-		if absolute, err := filepath.Abs(at.Directory); err == nil && absolute != at.Directory {
-			r.static = r.static.WithRemoteURL("file://" + absolute)
-			r.node.Remote = r.layers().Remote()
+		absolute, err := filepath.Abs(at.Directory)
+		if err != nil {
+			return fmt.Errorf("locate the object store %s: %w", at.Directory, err)
 		}
-		return nil
+		r.static = r.static.WithRemoteURL("file://" + absolute)
+		if !rehearses {
+			r.events().Warn("the object store is a directory next to the logs", "path", absolute,
+				"remedy", "back it up with them, and name it or a copy in "+config.RemoteStorageURL)
+		}
+	} else if enable, _, _ := r.layers().BrokerValue(config.RemoteSystemEnable); enable == "true" {
+		return nodeopts.Configf("%s=true requires an object store: set %s to s3://bucket/prefix or "+
+			"file:///path", config.RemoteSystemEnable, config.RemoteStorageURL)
+	} else {
+		r.static = r.static.WithoutRemoteStorage()
 	}
-	remedy := fmt.Sprintf("set %s, or mount a writable volume at %s", config.RemoteStorageURL,
-		at.Directory)
-	if r.node.Remote.RehearsalURL != "" {
-		return nodeopts.Configf("a rehearsal requires a scratch store, but %w: %s", reason, remedy)
-	}
-	if enable, _, _ := r.layers().BrokerValue(config.RemoteSystemEnable); enable == "true" {
-		return nodeopts.Configf("%s=true requires an object store, but %w: %s",
-			config.RemoteSystemEnable, reason, remedy)
-	}
-	r.events().Info("tiered storage is off", "reason", reason, "remedy", remedy)
-	r.static = r.static.WithoutRemoteStorage()
 	r.node.Remote = r.layers().Remote()
 	return nil
 }
 
-// checkDefaultStore returns an error if store, a sibling of logDir, is not in use yet and cannot be
-// written or may not outlive a container. device returns 0 for a missing path.
-func checkDefaultStore(store, logDir string, device func(path string) uint64) error {
-	if entries, _ := os.ReadDir(store); len(entries) > 0 {
-		return nil
+// mayHaveObjects reports whether a directory has an entry, or does not respond.
+func mayHaveObjects(directory string) bool {
+	found := make(chan bool, 1)
+	go func() {
+		entries, _ := os.ReadDir(directory) // with tiered topics, a node without a store fails to start
+		found <- len(entries) > 0
+	}()
+	select {
+	case has := <-found:
+		return has
+	case <-time.After(defaultStoreTimeout):
+		return true
 	}
-	parent, nearest := filepath.Dir(store), store
-	if device(store) == 0 {
-		nearest = parent
-	}
-	if device(nearest) == 0 {
-		return nil // the node creates it with the log directory
-	}
-	if logs := device(logDir); logs != 0 && logs != device(parent) &&
-		device(nearest) == device(parent) {
-		return errors.New("the default directory is outside the volume of the log directory")
-	}
-	const writeAndSearch = 0o3
-	if err := syscall.Access(nearest, writeAndSearch); err != nil {
-		return fmt.Errorf("the default directory is not writable (%w)", err)
-	}
-	return nil
-}
-
-// deviceOf identifies the file system of a path, and returns 0 if the path cannot be accessed.
-func deviceOf(path string) uint64 {
-	var stat syscall.Stat_t
-	if syscall.Stat(path, &stat) != nil {
-		return 0
-	}
-	return uint64(stat.Dev)
 }

@@ -18,37 +18,6 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-func TestDefaultStoreStaysOnAVolume(t *testing.T) {
-	for _, c := range []struct {
-		name                string
-		parent, logs, store uint64 // devices
-		inUse, rejected     bool
-	}{
-		{name: "one file system", parent: 1, logs: 1},
-		{name: "first start", parent: 1},
-		{name: "missing parent"},
-		{name: "log volume", parent: 1, logs: 2, rejected: true},
-		{name: "log volume and an empty mount point", parent: 1, logs: 2, store: 1, rejected: true},
-		{name: "two volumes", parent: 1, logs: 2, store: 3},
-		{name: "two volumes of one device", parent: 1, logs: 2, store: 2},
-		{name: "logs moved to a volume", parent: 1, logs: 2, store: 1, inUse: true},
-	} {
-		parent := t.TempDir()
-		logs, store := filepath.Join(parent, "data"), filepath.Join(parent, "data-remote")
-		if c.store != 0 {
-			suite.MustSucceed(os.Mkdir(store, 0o700))
-		}
-		if c.inUse {
-			suite.MustSucceed(os.WriteFile(filepath.Join(store, "cluster"), nil, 0o600))
-		}
-		devices := map[string]uint64{parent: c.parent, logs: c.logs, store: c.store}
-		err := checkDefaultStore(store, logs, func(path string) uint64 { return devices[path] })
-		if (err != nil) != c.rejected {
-			t.Errorf("%s: got %v", c.name, err)
-		}
-	}
-}
-
 // startWithTask starts a node with two shards, and runs body in a task on the second.
 func startWithTask(
 	t *testing.T, settings map[string]string, body func(*task.Task, env.ObjectStore),
@@ -62,8 +31,15 @@ func startWithTask(
 		}}), Config{Settings: settings})
 }
 
-func TestStandaloneNodeHasADirectoryStore(t *testing.T) {
+func TestStandaloneNodeKeepsADefaultStoreThatIsInUse(t *testing.T) {
 	dir, done := filepath.Join(t.TempDir(), "data"), make(chan error, 1)
+	suite.MustSucceed(os.Mkdir(dir+"-remote", 0o700))
+	_, err := startWithTask(t,
+		map[string]string{"log.dirs": dir, "remote.log.storage.system.enable": "true"}, nil)
+	if !errors.Is(err, ErrConfig) || !strings.Contains(fmt.Sprint(err), "set remote.storage.url") {
+		t.Errorf("with an empty directory: %v", err)
+	}
+	suite.MustSucceed(os.WriteFile(dir+"-remote/object", nil, 0o600))
 	n := suite.Must(startWithTask(t, map[string]string{"log.dirs": dir},
 		func(t *task.Task, objects env.ObjectStore) {
 			_, err := objects.Put(t, env.PutRequest{Key: "a/b", Data: []byte("x"), Deadline: kafka.Never})

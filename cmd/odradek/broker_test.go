@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -28,8 +29,11 @@ func TestAgainstBroker(t *testing.T) {
 	})
 }
 
-// withoutStore makes a broker's producer IDs start at 0.
+// withoutStore turns tiered storage off explicitly.
 const withoutStore = "--remote.log.storage.system.enable=false"
+
+// withStore gives a broker a store next to its log directory.
+const withStore = "--remote.storage.url=file://DATA-remote"
 
 func (b *testBroker) runScript(t *testing.T, commands script.Commands) {
 	for c := range commands {
@@ -60,6 +64,10 @@ func restartTestBroker(t *testing.T, b *testBroker) *testBroker {
 
 func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *testBroker {
 	t.Helper()
+	settings = slices.Clone(settings)
+	if i := slices.Index(settings, withStore); i >= 0 {
+		settings[i] = strings.Replace(withStore, "DATA", dir, 1)
+	}
 	// Use one shard to make producer IDs predictable, and no initial rebalance delay so that groups
 	// form at once.
 	b := startCommand(t, append([]string{"serve", "--listeners", "PLAINTEXT://" + address,

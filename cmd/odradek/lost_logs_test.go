@@ -62,7 +62,7 @@ func TestRecoverFailsIfAPartitionStaysOffline(t *testing.T) {
 func TestTieredTopicKeepsTheRecordsInTheBucket(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
-	b := startTestBroker(t, "--remote.log.manager.task.interval.ms", "20")
+	b := startTestBroker(t, withStore, "--remote.log.manager.task.interval.ms", "20")
 	b.mustRunAll(t, "topics create events -p 1 -c remote.storage.enable=true -c segment.ms=100")
 	b.mustRun(t, "a\nb\n", "produce", "events")
 	b.eventually(t, "odradek remote describe events --json", `"logEnd":2,"lag":0`)

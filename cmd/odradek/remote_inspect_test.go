@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -21,6 +22,9 @@ import (
 
 // startTieredBroker returns a broker whose topic "events" has 3 records, which are only remote.
 func startTieredBroker(t *testing.T, settings ...string) *testBroker {
+	if !slices.Contains(settings, "--remote.storage.url") {
+		settings = append(settings, withStore)
+	}
 	b := startTestBroker(t, append(settings, "--remote.log.manager.task.interval.ms", "20")...)
 	b.createOffloaded(t)
 	return b
@@ -95,7 +99,7 @@ func (b *testBroker) awaitCensus(t *testing.T) (directory string) {
 
 func TestALostDirectoryOfLocalRecordsIsUploadedAgain(t *testing.T) {
 	t.Parallel()
-	b := startTestBroker(t, "--remote.log.manager.task.interval.ms", "20")
+	b := startTestBroker(t, withStore, "--remote.log.manager.task.interval.ms", "20")
 	b.mustRunAll(t, "topics create events -c remote.storage.enable=true -c segment.ms=20")
 	b.mustRun(t, "a\n", "produce", "events")
 	const verify = "odradek remote verify events"

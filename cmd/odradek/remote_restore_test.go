@@ -2,7 +2,10 @@ package main
 
 import (
 	"os"
+	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 var restoreChanges = []guardedChange{
@@ -17,6 +20,8 @@ func TestRestoreIntoAnotherCluster(t *testing.T) {
 	url := "file://" + old.dir + "-remote"
 
 	startTestBroker(t).expectLines(t,
+		"odradek remote restore events", `reports no remote.storage.url.*exit status 1`)
+	startTestBroker(t, withStore).expectLines(t,
 		"odradek remote restore events", `has no tiered storage.*exit status 1`,
 		"odradek remote restore events --yes --remote.storage.url "+url,
 		`broker 1 uses the store .*nothing was changed.*--force.*exit status 1`)
@@ -57,4 +62,24 @@ func TestNewOwnerOfAStoreWithoutABackup(t *testing.T) {
 		"odradek remote purge events --dry-run", `would delete topic events`,
 		"odradek remote restore --all --yes --force", `restored 1 tiered topic`,
 		"odradek remote restore --all", `backups/1 is missing.*nothing was changed\n$`)
+}
+
+func TestTieringRequiresAURLUnlessTheDefaultStoreIsInUse(t *testing.T) {
+	t.Parallel()
+	const create = "odradek topics create other -c remote.storage.enable=true"
+	startTestBroker(t).expectLines(t, create, `--remote.storage.url.*exit status 1`)
+
+	b := startTieredBroker(t) // its store is in the default directory
+	b.stop(t)
+	store := b.dir + "-remote"
+	suite.NoError(t, os.Rename(store, store+"-away"))
+	failed := startCommand(t, "serve", "--listeners", "PLAINTEXT://"+b.address, "--log.dirs", b.dir,
+		"--shards", "1")
+	if <-failed.status == 0 || !strings.Contains(failed.log.String(), "put back its store") {
+		t.Errorf("without its store: %s", failed.log)
+	}
+	suite.NoError(t, os.Rename(store+"-away", store))
+	restartTestBroker(t, b).expectLines(t,
+		"odradek consume events", "^a\nb\nc\n$",
+		"odradek remote verify events", "\t0\t3\tok\t")
 }

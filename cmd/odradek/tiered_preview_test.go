@@ -11,7 +11,7 @@ import (
 
 func TestPreviewsOfATieredTopic(t *testing.T) {
 	t.Parallel()
-	b := startTestBroker(t, "--remote.log.manager.task.interval.ms", "10",
+	b := startTestBroker(t, withStore, "--remote.log.manager.task.interval.ms", "10",
 		"--log.retention.check.interval.ms", "10")
 	defer b.stop(t)
 	b.runLine(t, "odradek topics create t -c remote.storage.enable=true -c local.retention.ms=2")

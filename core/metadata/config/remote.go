@@ -74,13 +74,12 @@ func remoteDefinitions() []Definition {
 	return []Definition{
 		{Name: RemoteSystemEnable, Type: Boolean, Unset: true, Importance: Medium,
 			Doc: "Whether the node supports tiered storage. Defaults to true if " + RemoteStorageURL +
-				" is set or the node is standalone. Kafka's default is false."},
+				" is set. Kafka's default is false."},
 		{Name: RemoteStorageURL, Type: String, Unset: true, Importance: High,
 			Doc: "The object store for tiered storage: s3://bucket/prefix, or file:///path outside the" +
-				" log directories. All nodes of a cluster must use the same store. A standalone node" +
-				" defaults to the path of its first log directory plus \"-remote\". It does not use that" +
-				" default if the path is not writable, or is outside the log directory's volume, as in a" +
-				" container."},
+				" log directories. All nodes of a cluster must use the same store. If it is unset, a" +
+				" standalone node uses the path of its first log directory plus \"-remote\", but only in" +
+				" a rehearsal, or if that directory is not empty."},
 		{Name: RemoteEncryptionKey, Type: Password, Unset: true, Importance: Medium,
 			Doc: "The passphrase that encrypts SCRAM credentials and sensitive settings in the metadata" +
 				" backup in remote storage. Without it, the backup omits them. Set the same value on all" +

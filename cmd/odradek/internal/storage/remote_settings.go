@@ -97,7 +97,7 @@ func (s *bucketSession) addBrokerSettings(ctx context.Context, given storeSettin
 			Cause: err}
 	}
 	if broker[config.RemoteStorageURL] == "" {
-		return &cli.Error{Message: "the broker reports no " + config.RemoteStorageURL, Hint: hint}
+		return &cli.Error{Message: noBrokerStore, Hint: "start the nodes with it, or " + hint}
 	}
 	endpoint := broker[config.RemoteS3Endpoint]
 	trusted, _ := s3client.EnvironmentEndpoint("S3")
@@ -123,7 +123,7 @@ func (s *bucketSession) addBrokerSettings(ctx context.Context, given storeSettin
 	return s.checkRehearsal(broker)
 }
 
-// brokerSettings returns the settings of the first broker that responds, with the URL in effect.
+// brokerSettings returns the settings of the first broker that responds.
 func (s *bucketSession) brokerSettings(ctx context.Context) (values storeSettings, err error) {
 	err = errors.New("no broker is available")
 	for _, b := range s.metadata.Brokers {
@@ -135,8 +135,7 @@ func (s *bucketSession) brokerSettings(ctx context.Context) (values storeSetting
 }
 
 func (s *bucketSession) settingsOf(ctx context.Context, id int32) (storeSettings, error) {
-	broker := s.client.Broker(int(id))
-	all, err := admin.DescribeConfigs(ctx, broker, kmsg.ConfigResourceTypeBroker,
+	all, err := admin.DescribeConfigs(ctx, s.client.Broker(int(id)), kmsg.ConfigResourceTypeBroker,
 		strconv.Itoa(int(id)))
 	if err != nil {
 		return nil, err
@@ -153,14 +152,6 @@ func (s *bucketSession) settingsOf(ctx context.Context, id int32) (storeSettings
 				values[c.Key] = hidden
 			}
 		}
-	}
-	if values[config.RemoteStorageURL] == "" {
-		// A standalone node's default follows from its log directory. The setting may be relative.
-		q := &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}
-		if dirs, err := q.RequestWith(ctx, broker); err == nil && len(dirs.Dirs) > 0 {
-			values[config.LogDirs] = dirs.Dirs[0].Dir
-		}
-		values[config.RemoteStorageURL] = values.remote().URL
 	}
 	return values, nil
 }

@@ -99,7 +99,14 @@ test.describe("secured", () => {
 });
 
 test.describe("with tiered storage", () => {
-  test.use({ settings: { "remote.log.manager.task.interval.ms": "100" } });
+  test.use({
+    settings: async ({ sandbox }, use) => {
+      await use({
+        "remote.storage.url": `file://${sandbox.dir}/store`,
+        "remote.log.manager.task.interval.ms": "100",
+      });
+    },
+  });
 
   test("shows local and remote sizes", async ({ page, cluster }) => {
     const topic = unique("events");
