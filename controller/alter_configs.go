@@ -16,13 +16,14 @@ import (
 
 // AlterConfigs handles an AlterConfigs request, versions 0 to 2. The listed settings replace all of
 // the resource's overrides. Otherwise it behaves like IncrementalAlterConfigs.
-func AlterConfigs(v View, _ *kafka.Caller,
+func AlterConfigs(v View, caller *kafka.Caller,
 	request *kmsg.AlterConfigsRequest) ([]record.Record, *kmsg.AlterConfigsResponse) {
 	response := request.ResponseKind().(*kmsg.AlterConfigsResponse)
 	at := func(i int) (int8, string) {
 		return int8(request.Resources[i].ResourceType), request.Resources[i].ResourceName
 	}
-	records, faults := alterEach(v, len(request.Resources), at, func(a *alteration, i int) *fault {
+	count := len(request.Resources)
+	records, faults := alterEach(v, caller, count, at, func(a *alteration, i int) *fault {
 		return a.replace(request.Resources[i].Configs)
 	})
 	for i, problem := range faults {
@@ -54,14 +55,15 @@ func AlterConfigs(v View, _ *kafka.Caller,
 // misspelling of a supported setting.
 //
 // With validate_only the response is the same, but there are no records.
-func IncrementalAlterConfigs(v View, _ *kafka.Caller,
+func IncrementalAlterConfigs(v View, caller *kafka.Caller,
 	request *kmsg.IncrementalAlterConfigsRequest) (
 	[]record.Record, *kmsg.IncrementalAlterConfigsResponse) {
 	response := request.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
 	at := func(i int) (int8, string) {
 		return int8(request.Resources[i].ResourceType), request.Resources[i].ResourceName
 	}
-	records, faults := alterEach(v, len(request.Resources), at, func(a *alteration, i int) *fault {
+	count := len(request.Resources)
+	records, faults := alterEach(v, caller, count, at, func(a *alteration, i int) *fault {
 		if problem := v.checkOnlyTopic(&request.Resources[i]); problem != nil {
 			return problem
 		}
@@ -82,7 +84,7 @@ func IncrementalAlterConfigs(v View, _ *kafka.Caller,
 
 // alterEach alters each resource of a request atomically. It returns the records and one error per
 // resource, which is nil on success.
-func alterEach(v View, count int, at func(i int) (int8, string),
+func alterEach(v View, caller *kafka.Caller, count int, at func(i int) (int8, string),
 	alter func(a *alteration, i int) *fault) (records []record.Record, faults []*fault) {
 	var budget groupBudget
 	faults = duplicateResources(count, at)
@@ -91,7 +93,7 @@ func alterEach(v View, count int, at func(i int) (int8, string),
 			continue
 		}
 		kind, name := at(i)
-		a := alteration{view: v, budget: &budget,
+		a := alteration{view: v, caller: caller, budget: &budget,
 			resource: image.Resource{Type: record.ResourceType(kind), Name: name}}
 		if faults[i] = alter(&a, i); faults[i] == nil {
 			records = append(records, a.records...)
@@ -129,6 +131,7 @@ func duplicateResources(count int, at func(i int) (int8, string)) []*fault {
 // alteration is the state of the change to one resource.
 type alteration struct {
 	view     View
+	caller   *kafka.Caller
 	resource image.Resource
 	// budget is shared by all resources of a request.
 	budget  *groupBudget

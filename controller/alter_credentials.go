@@ -20,6 +20,8 @@ const (
 // AlterCredentials handles an AlterUserScramCredentials request (KIP-554). Clients send the salted
 // password, and only keys derived from it are stored. A user may appear only once in the request,
 // regardless of mechanism, and has one result in the response.
+//
+// Unlike in Kafka, deleting a user's last credential also removes the user's delegation tokens.
 func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCredentialsRequest) (
 	[]record.Record, *kmsg.AlterUserSCRAMCredentialsResponse) {
 	changes := credentialChanges{byUser: map[string]*credentialChange{}}
@@ -42,6 +44,8 @@ func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCrede
 			records = append(records, change.record)
 		}
 	}
+	// The tokens come first, in case only a prefix of the records is committed.
+	records = append(v.removeTokensOf(v.removedUsers(records)), records...)
 	tooLarge := checkRecords(records)
 	response := request.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 	for _, change := range changes.inOrder {
@@ -53,6 +57,25 @@ func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCrede
 		response.Results = append(response.Results, result)
 	}
 	return records, response
+}
+
+// removedUsers returns the principals that the records leave without a credential.
+func (v View) removedUsers(records []record.Record) map[string]bool {
+	removed := map[string]bool{}
+	for _, r := range records {
+		deletion, ok := r.(*record.RemoveUserScramCredentialRecord)
+		if !ok {
+			continue
+		}
+		other := sasl.SHA256
+		if sasl.SCRAM(deletion.Mechanism) == other {
+			other = sasl.SHA512
+		}
+		if v.Image.Credential(deletion.Name, int8(other)) == nil {
+			removed[kafka.User(deletion.Name).String()] = true
+		}
+	}
+	return removed
 }
 
 // credentialChange is a request's change to one user.

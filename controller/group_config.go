@@ -4,6 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -37,8 +38,8 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 		}
 		if change.Name == config.GroupDeadLetterTopic {
 			topic := a.view.Layers().GroupValue(result, change.Name)
-			if problem := a.view.CheckDeadLetterName(topic); topic != "" && problem != "" {
-				return faultf(kafka.ErrInvalidConfig, "%s: %s", change.Name, problem)
+			if problem := a.checkDeadLetterTopic(topic); problem != nil {
+				return problem
 			}
 		}
 	}
@@ -50,6 +51,24 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 		return faultf(kafka.ErrPolicyViolation,
 			"The limit of %d groups with configuration overrides has been reached.",
 			configuredGroupsMax)
+	}
+	return nil
+}
+
+// checkDeadLetterTopic validates a group's dead-letter topic, which may be empty. Brokers write to
+// it as themselves. Unlike in Kafka, the user who chooses it must therefore be allowed to write.
+func (a *alteration) checkDeadLetterTopic(topic string) *fault {
+	const setting = config.GroupDeadLetterTopic
+	if topic == "" {
+		return nil
+	}
+	if problem := a.view.CheckDeadLetterName(topic); problem != "" {
+		return faultf(kafka.ErrInvalidConfig, "%s: %s", setting, problem)
+	}
+	previous := a.view.Layers().GroupValue(a.view.Image.Config(a.resource), setting)
+	if topic != previous && !a.view.Allows(a.caller, acl.Write, acl.Topic)(topic) {
+		return faultf(kafka.ErrTopicAuthorizationFailed, "Setting %s requires WRITE on topic %s.",
+			setting, topic)
 	}
 	return nil
 }

@@ -139,3 +139,26 @@ func TestDeadLetterTopicNames(t *testing.T) {
 		}
 	}
 }
+
+func TestChoosingADeadLetterTopicRequiresWrite(t *testing.T) {
+	n := newNode(t, config.Entry{Name: config.SuperUsers, Value: "User:writer"},
+		config.Entry{Name: config.AuthorizerClass, Value: config.StandardAuthorizer})
+	for _, c := range []struct {
+		user, topic string
+		want        kafka.ErrorCode
+	}{
+		{"other", "dlq.a", kafka.ErrTopicAuthorizationFailed},
+		{"writer", "dlq.a", kafka.None},
+		{"other", "dlq.a", kafka.None}, // unchanged
+		{"other", "dlq.b", kafka.ErrTopicAuthorizationFailed},
+		{"other", "", kafka.None},
+	} {
+		records, response := controller.IncrementalAlterConfigs(n.view,
+			&kafka.Caller{Principal: kafka.User(c.user)},
+			setForGroups(config.GroupDeadLetterTopic, c.topic, "g"))
+		if got := kafka.ErrorCode(response.Resources[0].ErrorCode); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+		n.apply(t, records)
+	}
+}

@@ -83,6 +83,20 @@ func (v View) RemoveExpiredTokens() []record.Record {
 	return removals
 }
 
+// removeTokensOf returns records that remove the tokens which some principals own or have
+// requested. A requester has received the HMAC, and could continue as the token's owner.
+func (v View) removeTokensOf(principals map[string]bool) (removals []record.Record) {
+	if len(principals) == 0 {
+		return nil
+	}
+	for token := range v.Image.Tokens() {
+		if principals[token.Owner] || principals[token.Requester] {
+			removals = append(removals, &record.RemoveDelegationTokenRecord{TokenID: token.TokenID})
+		}
+	}
+	return removals
+}
+
 // makeRoomForToken is like pruneTokens, but scans the tokens only at a limit.
 func (v View) makeRoomForToken(requester string) (removals []record.Record, full bool) {
 	if v.Image.Usage().Tokens < tokensMax && v.Image.TokenCount(requester) < tokensPerRequesterMax {
@@ -167,7 +181,8 @@ func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationToke
 }
 
 // DescribeTokens handles a DescribeDelegationToken request. It returns the tokens, HMACs included,
-// that the caller holds or is allowed to see.
+// that the caller holds or is allowed to see. Without an authorizer, Kafka shows all of them. Here
+// it takes an ACL or a super user, because an HMAC is another user's password.
 func DescribeTokens(v View, caller *kafka.Caller,
 	request *kmsg.DescribeDelegationTokenRequest) kmsg.Response {
 	if v.tokenSecret() == "" {
@@ -176,6 +191,7 @@ func DescribeTokens(v View, caller *kafka.Caller,
 	response := request.ResponseKind().(*kmsg.DescribeDelegationTokenResponse)
 	seesToken := v.Allows(caller, acl.Describe, acl.DelegationToken)
 	seesOwner := v.Allows(caller, acl.DescribeTokens, acl.User)
+	hasACLs := v.Authorizer() != nil
 	named := map[string]bool{}
 	for _, owner := range request.Owners {
 		named[owner.PrincipalType+":"+owner.PrincipalName] = true
@@ -186,8 +202,8 @@ func DescribeTokens(v View, caller *kafka.Caller,
 			!slices.ContainsFunc(holders, func(holder string) bool { return named[holder] }) {
 			continue
 		}
-		if slices.Contains(holders, caller.Principal.String()) || seesToken(token.TokenID) ||
-			seesOwner(token.Owner) {
+		if slices.Contains(holders, caller.Principal.String()) ||
+			(hasACLs && (seesToken(token.TokenID) || seesOwner(token.Owner))) {
 			response.TokenDetails = append(response.TokenDetails, v.describeToken(token))
 		}
 	}

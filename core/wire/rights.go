@@ -43,6 +43,7 @@ func RightsOf(key int16) Rights {
 const (
 	omitted = "Listings omit resources that the caller cannot describe."
 	byType  = "One of these, depending on the resource type."
+	altered = byType + " A group's new dead-letter topic also needs WRITE."
 	renewer = "The caller must be the token's owner or renewer."
 )
 
@@ -92,7 +93,7 @@ var rights = [...]Rights{
 	KeyDescribeConfigs: {Cluster: acl.DescribeConfigs, Group: acl.DescribeConfigs,
 		Topic: acl.DescribeConfigs, Notes: byType},
 	KeyAlterConfigs: {Cluster: acl.AlterConfigs, Group: acl.AlterConfigs,
-		Topic: acl.AlterConfigs, Notes: byType},
+		Topic: acl.AlterConfigs, Notes: altered},
 	KeyAlterReplicaLogDirs: {Cluster: acl.Alter},
 	KeyDescribeLogDirs:     {Cluster: acl.Describe},
 	KeySASLAuthenticate:    {Open: true},
@@ -106,7 +107,7 @@ var rights = [...]Rights{
 	KeyDeleteGroups: {Group: acl.Delete},
 	KeyElectLeaders: {Cluster: acl.Alter},
 	KeyIncrementalAlterConfigs: {Cluster: acl.AlterConfigs, Group: acl.AlterConfigs,
-		Topic: acl.AlterConfigs, Notes: byType},
+		Topic: acl.AlterConfigs, Notes: altered},
 	KeyAlterPartitionReassignments:  {Cluster: acl.Alter},
 	KeyListPartitionReassignments:   {Cluster: acl.Describe},
 	KeyOffsetDelete:                 {Group: acl.Delete, Topic: acl.Read},

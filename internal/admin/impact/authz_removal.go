@@ -11,8 +11,8 @@ import (
 
 // UserRemovalEffect describes what follows from deleting a user's SCRAM credentials.
 const UserRemovalEffect = "Clients and brokers can no longer authenticate with this user's " +
-	"password. Its ACLs, quotas and delegation tokens are kept, and apply to any new user with the " +
-	"same name."
+	"password or delegation tokens. Its ACLs and quotas are kept, and apply to any new user with " +
+	"the same name. Apache Kafka also keeps the tokens."
 
 // ACLRemoval selects stored ACLs. It validates no name, so that it can select invalid ACLs too.
 type ACLRemoval struct {

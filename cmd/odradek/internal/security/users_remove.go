@@ -22,9 +22,9 @@ func userRemoveCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove USER... [flags]",
 		Short: "Remove users, and close their connections",
-		Long: `Remove users. Their connections are closed after in-flight requests complete. Their ACLs,
-quotas and delegation tokens are kept. If a user does not exist, none is removed unless you pass
---if-exists.`,
+		Long: `Remove users. Their connections are closed after in-flight requests complete. The
+delegation tokens that they own or have created expire, except in Apache Kafka. Their ACLs and
+quotas are kept. If a user does not exist, none is removed unless you pass --if-exists.`,
 		Example: cli.Examples("odradek users remove alice", "odradek users remove alice bob --yes"),
 		Args:    cli.Args(1, -1, "the users to remove"),
 	}
