@@ -42,6 +42,7 @@ func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
 	w := startCommand(t, append([]string{"connect", "worker", "--listen", "127.0.0.1:0"}, own...)...)
 	defer stopConnect(t, w)
 	url := w.awaitLog(t, `(http://[\d.:]+)`)
+	expectPage(t, url+"/health", "healthy")
 	as := func(user, password string) map[string]string {
 		return map[string]string{cli.ConnectURLVariable: url, cli.UserVariable: user,
 			cli.PasswordVariable: password}
@@ -53,8 +54,8 @@ func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
 	expectWith(t, as("stranger", "pw"), view, `may not view.*exit status 1`)
 	expectWith(t, as("viewer", "pw"), view, `file-source`)
 	expectWith(t, as("viewer", "pw"), change, `may not change.*exit status 1`)
-	expectWith(t, as("operator", "pw"), change, `not found`)
-	expectWith(t, as("worker", "pw"), change, `not found`)
+	expectWith(t, as("operator", "pw"), change, `Unknown connector`)
+	expectWith(t, as("worker", "pw"), change, `Unknown connector`)
 	expectWith(t, as("", ""), view+" "+strings.Join(viewer[2:], " "), `file-source`)
 
 	file := appendText(t, t.TempDir(), "client.properties", "security.protocol=SASL_PLAINTEXT\n"+
@@ -65,7 +66,6 @@ func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
 	expectWith(t, home, "profiles create p --connect-url "+url+" "+strings.Join(viewer, " "), `p`)
 	expectWith(t, home, view+" --profile p", `file-source`)
 
-	expectPage(t, url+"/health", "healthy")
 	console := startCommand(t, append([]string{"console", "--listen", "127.0.0.1:0",
 		"--connect-url", url}, viewer...)...)
 	expectPage(t, console.awaitLog(t, `Console: (http://[\d.:]+)`)+"/connectors", "No connectors")

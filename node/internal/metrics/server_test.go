@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"testing"
+	"time"
 
 	"odradek/core/metadata/config"
 	"odradek/internal/telemetry/logging"
@@ -22,7 +23,7 @@ func TestOnlyALoopbackListenerChecksTheHost(t *testing.T) {
 		{":0", "odradek-0.odradek.data.svc:9308", true},
 		{":0", "192.0.2.1:9308", true},
 	} {
-		log := logging.New(io.Discard, logging.Options{})
+		log := logging.New(io.Discard, logging.Options{Now: time.Now})
 		s := suite.Must(Listen(log, &config.Node{MetricsListener: c.listener}, false, 0))
 		_, port, _ := net.SplitHostPort(s.Addr())
 		for _, path := range []string{"/metrics", "/healthz"} {

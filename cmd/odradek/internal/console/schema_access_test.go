@@ -54,11 +54,11 @@ func testWorkerIdentity(t *testing.T, broker string) {
 				w.Header().Set("WWW-Authenticate", `Basic realm="`+realm+`"`)
 				w.WriteHeader(http.StatusUnauthorized)
 			}
-			io.WriteString(w, "{}")
+			io.WriteString(w, "null")
 		}))
 		t.Cleanup(worker.Close)
 		c := startConsole(t, Config{Connect: &connectapi.Client{URL: worker.URL}}, broker).as("root")
-		c.send("POST", "/connectors/db/resume", "").expect(status)
+		c.send("POST", "/connectors/db/restart", "").expect(status)
 	}
 }
 
