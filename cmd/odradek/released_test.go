@@ -27,7 +27,7 @@ import (
 // one directory after a clean shutdown and one after a power loss, with the state that the broker
 // reported before it stopped. released_make_test.go generates them.
 func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
-	for _, release := range []string{"0.1", "0.2", "0.3", "0.4", "0.5"} {
+	for _, release := range []string{"0.1", "0.2", "0.3", "0.4", "0.5", "0.6"} {
 		t.Run(release, func(t *testing.T) { checkReleasedDirectories(t, release) })
 	}
 }
