@@ -3,6 +3,7 @@ package records
 import (
 	"math/big"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/gjson"
@@ -19,24 +20,28 @@ var jsonNumber = regexp.MustCompile(`^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d{1
 type literal struct {
 	text   string
 	quoted bool
-	// number is set if text is an unquoted number.
+	// number is set if text is a number.
 	number *big.Rat
 }
 
 // comparison returns the filter for "path operator literal". An array stands for its elements.
+// With "!=", none of them may be equal, but a path with [*] needs only one that differs.
 func comparison(p fieldPath, operator string, l literal) fieldFilter {
-	if operator == "!=" {
-		equal := comparison(p, "=", l)
-		return func(r *kgo.Record) bool { return !equal(r) && p.exists(r) }
-	}
-	scalar := l.predicate(operator)
+	scalar := l.predicate(strings.TrimPrefix(operator, "!"))
 	test := func(field gjson.Result) bool {
 		if field.IsArray() {
 			return someChild(field, func(_, element gjson.Result) bool { return scalar(element) })
 		}
 		return scalar(field)
 	}
-	return func(r *kgo.Record) bool { return p.some(r, test) }
+	if operator != "!=" {
+		return func(r *kgo.Record) bool { return p.some(r, test) }
+	}
+	if slices.ContainsFunc(p.steps, func(s pathStep) bool { return s.all }) {
+		differs := func(field gjson.Result) bool { return !test(field) }
+		return func(r *kgo.Record) bool { return p.some(r, differs) }
+	}
+	return func(r *kgo.Record) bool { return !p.some(r, test) && p.exists(r) }
 }
 
 func (l literal) predicate(operator string) predicate {
@@ -66,11 +71,11 @@ func textOf(field gjson.Result) string {
 }
 
 // compare returns -1, 0 or 1 if the field is less than, equal to or greater than the literal. ok is
-// false if they are not comparable. An unquoted number or boolean also matches a string that holds
-// it, and quoted text is compared by byte order.
+// false if they are not comparable. A number or boolean matches whether or not either side has
+// quotes, but if both have them they are compared as text, by byte order.
 func (l literal) compare(field gjson.Result) (order int, ok bool) {
 	switch {
-	case l.number != nil:
+	case l.number != nil && (!l.quoted || field.Type == gjson.Number):
 		// Many encoders write 64-bit integers and decimals as strings.
 		if n := parseNumber(textOf(field)); n != nil {
 			return n.Cmp(l.number), true
@@ -81,7 +86,7 @@ func (l literal) compare(field gjson.Result) (order int, ok bool) {
 	case field.Type == gjson.String:
 		return strings.Compare(field.Str, l.text), true
 	}
-	return 0, !l.quoted && field.IsBool() && strings.EqualFold(field.Raw, l.text)
+	return 0, field.IsBool() && strings.EqualFold(field.Raw, l.text)
 }
 
 // parseNumber returns the exact value of a JSON number, or nil.

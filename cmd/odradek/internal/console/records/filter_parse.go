@@ -176,7 +176,7 @@ func unquotedStep(name string) pathStep {
 
 func (p *filterParser) literal(operator string) literal {
 	if text, ok := p.quoted(); ok {
-		return literal{text: text, quoted: true}
+		return literal{text: text, quoted: true, number: parseNumber(text)}
 	}
 	word := wordToken.FindString(p.rest)
 	l := literal{text: word, number: parseNumber(word)}

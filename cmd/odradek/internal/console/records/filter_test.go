@@ -33,12 +33,15 @@ func TestFields(t *testing.T) {
 		`value.items.n = 5`, `value.twice = 2`, `value.body.url = a/b`, `value.day < "2026-02"`,
 		`value.none exists`, `value.grid[1][1] = 3`, `key = 17`, `key = "17"`, `headers.trace.id = a-1`,
 		`headers["trace.id"] exists`, `headers.ctx.n <= 3`, `headers.nil = null`, `headers[*] = a-1`,
+		`value.id = "9007199254740993"`, `value.total = "10.5"`, `value.total > "9"`,
+		`value.paid = "true"`, `value.tags[*] != red`, `value.items[*].n != 5`, `headers[*] != a-1`,
 		`not value.x = 1`, `key = 17 OR key = 1 AND key = 2`)
 	checkFilter(t, r, false, `value.id = 9007199254740992`, `value.id != 9007199254740993`,
-		`value.total = "10.50"`, `value.total < 10.5`, `value.a.b = 1`, `value["a.b"] = 2`,
-		`value.paid = "true"`, `value.paid > 0`, `value.note = 0`, `value.x = null`, `value.x != 1`,
+		`value.total != "10.50"`, `value.total < 10.5`, `value.a.b = 1`, `value["a.b"] = 2`,
+		`value.paid = "false"`, `value.paid > 0`, `value.note = 0`, `value.x = null`, `value.x != 1`,
 		`value.x exists`, `value.tags != red`, `value.tags[1] = red`, `value.tags = RED`,
 		`value.tags[2] exists`, `value.none[*] exists`, `value.day > 5`, `value.id[0] exists`,
+		`value.ref = "42.0"`, `value.none[*] != x`, `value.a[*] != 2`, `not value.tags[*] = red`,
 		`headers.trace exists`, `(key = 17 or key = 1) and key = 2`)
 }
 
