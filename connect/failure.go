@@ -75,3 +75,12 @@ func (t *Task) ReportLoss(part string, cause error) {
 		t.OnLoss(part, cause)
 	}
 }
+
+// ReportWaiting shows in the status of a running task which input does not exist yet, such as "a
+// file that matches /var/log/*.log". That is no failure, but its name may be mistyped. An empty
+// input ends the report.
+func (t *Task) ReportWaiting(input string) {
+	if t.OnWaiting != nil {
+		t.OnWaiting(input)
+	}
+}

@@ -33,6 +33,8 @@ type Task struct {
 	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
 	// goroutine. They are for the worker and for tests. RecoverPart passes a nil cause.
 	OnPart, OnLoss func(part string, cause error)
+	// OnWaiting, if set, receives the calls of ReportWaiting in the same way.
+	OnWaiting func(input string)
 
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset

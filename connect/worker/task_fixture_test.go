@@ -66,6 +66,7 @@ func (f *taskFixture) HaltPart(_, _ string)        {}
 func (f *taskFixture) HaltedParts() []control.Part { return nil }
 func (f *taskFixture) PredatesRestore() bool       { return false }
 func (f *taskFixture) CountFailure()               { f.failures.Add(1) }
+func (f *taskFixture) ReportWaiting(string)        {}
 func (f *taskFixture) CountLoss()                  { f.losses.Add(1) }
 func (f *taskFixture) TopicID(name string) [16]byte {
 	stored, _ := f.topicIDs.Load(name)

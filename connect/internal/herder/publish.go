@@ -76,6 +76,7 @@ func (h *Herder) statusDue(o *ownedTask, now time.Time) bool {
 	}
 	return current.State != published.State || current.Failures != published.Failures ||
 		len(current.Parts) != len(published.Parts) || current.Losses != published.Losses ||
+		current.Error != published.Error ||
 		!o.revoked && now.Sub(o.publishedAt) > statusInterval && !reflect.DeepEqual(stored, o.status)
 }
 

@@ -12,6 +12,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/core/order"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/connectapi"
 	"odradek/internal/client/gateway"
 )
 
@@ -179,6 +180,11 @@ func (h *Herder) collect(o *ownedTask) {
 		s.State = control.Failed
 	case report.started:
 		s.State = control.Running
+		if report.waiting != "" {
+			s.Error = shorten(connectapi.WaitingPrefix+report.waiting, errorBytesMax)
+		} else if strings.HasPrefix(s.Error, connectapi.WaitingPrefix) {
+			s.Error = ""
+		}
 	}
 }
 

@@ -42,7 +42,8 @@ type Task struct {
 type report struct {
 	started, exited bool
 	err             error
-	confirms        int // the number of calls of Confirm
+	confirms        int    // the number of calls of Confirm
+	waiting         string // the argument of ReportWaiting
 
 	// These cover the time since the previous report.
 	records, rejected, losses int64
@@ -88,6 +89,9 @@ func (t *Task) CountFailure() { t.locked(func() { t.report.failures++ }) }
 // CountLoss counts a loss of data.
 func (t *Task) CountLoss() { t.locked(func() { t.report.losses++ }) }
 
+// ReportWaiting shows the input that the task waits for, or none if it is empty.
+func (t *Task) ReportWaiting(input string) { t.locked(func() { t.report.waiting = input }) }
+
 // UseTopic marks a topic as active, and stores its ID. Call it for every batch, because the list
 // can be reset.
 func (t *Task) UseTopic(topic gateway.Topic) {
@@ -124,7 +128,8 @@ func (t *Task) takeReport() (r report) {
 		if r = t.report; r.partsChanged {
 			r.parts, r.trace = t.listParts()
 		}
-		t.report = report{started: r.started, exited: r.exited, err: r.err, confirms: r.confirms}
+		t.report = report{started: r.started, exited: r.exited, err: r.err, confirms: r.confirms,
+			waiting: r.waiting}
 		clear(t.seen)
 	})
 	return r

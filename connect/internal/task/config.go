@@ -36,6 +36,7 @@ func (c *Config) setDefaults() {
 	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, time.Minute)
 	c.Task.Config = c.Spec.Config
 	c.Task.OnLoss = func(string, error) { c.Owner.CountLoss() }
+	c.Task.OnWaiting = func(input string) { c.Owner.ReportWaiting(c.Redact(input)) }
 	if c.Task.IsInternalTopic == nil {
 		c.Task.IsInternalTopic = func(string) bool { return false }
 	}
@@ -76,6 +77,8 @@ type Owner interface {
 	// CountFailure counts a failure of a part, and CountLoss a loss of data.
 	CountFailure()
 	CountLoss()
+	// ReportWaiting shows the input that the task waits for, or none if it is empty.
+	ReportWaiting(input string)
 }
 
 // Call is work for a Thread. Thread.Stop cancels its context.

@@ -178,3 +178,11 @@ type SettingValue struct {
 	Errors      []string `json:"errors"`
 	Visible     bool     `json:"visible"`
 }
+
+// WaitingPrefix begins the Trace of a running task whose input does not exist.
+const WaitingPrefix = "no input: waiting for "
+
+// IsWaiting reports whether the task runs, but its input does not exist.
+func (t TaskState) IsWaiting() bool {
+	return t.State.State == Running && strings.HasPrefix(t.Trace, WaitingPrefix)
+}

@@ -63,6 +63,7 @@ A task is FAILED even if only one of its parts, such as a topic, table or file, 
 halted. RECORDS counts committed records, REJECTED skipped ones, and FAILURES failed attempts.
 LOSSES counts how often data was lost, which does not stop the task. The counts start when a worker
 receives the task or you restart it. The connector itself stays RUNNING while a task is FAILED.
+A source whose files do not exist yet is RUNNING, and names their path under LAST ERROR.
 
 Piped output is tab-separated: connector, task, state, worker, records, rejected, failures, last
 error, halted, losses, failed parts.`,

@@ -13,6 +13,7 @@ import (
 type connectorSummary struct {
 	Name, Type, Class, State string
 	Tasks, Running, Failed   int
+	Waiting                  int  // running tasks whose input does not exist
 	IsRun                    bool // of `connect run`
 }
 
@@ -25,6 +26,9 @@ func summarizeConnector(name, class string, status connectapi.Status) connectorS
 			s.Running++
 		case connectapi.Failed:
 			s.Failed++
+		}
+		if task.IsWaiting() {
+			s.Waiting++
 		}
 	}
 	return s

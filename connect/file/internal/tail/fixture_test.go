@@ -33,6 +33,7 @@ type fixture struct {
 	losses    int
 	failed    map[string]error
 	suspended []string
+	waiting   string
 }
 
 func newFixture(t rapid.TB, pattern string) *fixture {
@@ -57,6 +58,7 @@ func (f *fixture) scan() {
 			Access: access, Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
 			Offsets:   slices.Collect(maps.Values(f.offsets)),
 			Suspended: f.suspended, OnLoss: func(string, error) { f.losses++ },
+			OnWaiting: func(input string) { f.waiting = input },
 			OnPart: func(part string, cause error) {
 				if f.failed[part] = cause; cause == nil {
 					delete(f.failed, part)

@@ -60,7 +60,18 @@ func (s *Source) scan(ctx context.Context) error {
 		return len(l.cursors) == 0 && l.postponed.IsZero()
 	})
 	slices.SortStableFunc(s.logs, compareAge)
+	s.reportWaiting()
 	return nil
+}
+
+// reportWaiting shows whether the source has no file, because its path may be mistyped.
+func (s *Source) reportWaiting() {
+	if len(s.logs) > 0 || len(s.unreadable) > 0 {
+		s.task.ReportWaiting("")
+		return
+	}
+	s.warn(s.Pattern, "no file matches the path yet; waiting for one")
+	s.task.ReportWaiting("a file that matches " + s.Pattern + "; check the setting file")
 }
 
 // compareAge orders logs oldest first, for writers that start a new name each day.

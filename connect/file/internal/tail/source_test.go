@@ -281,3 +281,20 @@ func FuzzOffset(f *testing.F) {
 		}
 	})
 }
+
+func TestReportsThatNoFileMatches(t *testing.T) {
+	for _, pattern := range []string{"a.log", "*.log"} {
+		t.Chdir(t.TempDir())
+		f := newFixture(t, pattern)
+		f.expect()
+		if !strings.Contains(f.waiting, pattern) || len(f.failed) > 0 {
+			t.Errorf("%s: waiting for %q, failed %v", pattern, f.waiting, f.failed)
+		}
+		suite.NoError(t, os.WriteFile("a.log", []byte("1\n"), 0o600))
+		f.expect("1")
+		if f.waiting != "" {
+			t.Errorf("%s: still waiting for %q", pattern, f.waiting)
+		}
+		f.stop()
+	}
+}

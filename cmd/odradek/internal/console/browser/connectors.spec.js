@@ -91,3 +91,23 @@ test("shows a foreground run until it stops or is killed", async ({ page, cluste
   await expect(main).toContainText("has stopped reporting", { timeout: 40_000 });
   await expect(main).toContainText("0 of 1 running");
 });
+
+test("shows that a file source has no file yet", async ({ page, cluster, sandbox }) => {
+  const { url } = await cluster.console();
+  const main = page.getByRole("main");
+  const name = unique("logs");
+  const file = join(sandbox.dir, "logs.properties");
+  const pattern = join(sandbox.dir, "*.lgo");
+  const settings = `name=${name}\nconnector.class=file-source\ntopic=${name}\nfile=${pattern}\n`;
+  writeFileSync(file, settings);
+  cluster.start(["connect", "run", file]);
+  await page.goto(`${url}/connectors`);
+  await expect(main).toContainText("1 of 1 running, 1 without input");
+  await main.getByRole("link", { name }).click();
+  await expect(main).toContainText(`waiting for a file that matches ${pattern}`);
+  expect(await cluster.run(["connect", "status", name])).toContain(pattern);
+
+  writeFileSync(join(sandbox.dir, "a.lgo"), "one\n");
+  await expect(main).not.toContainText("waiting");
+  await expect(main).toContainText("1 of 1 running");
+});
