@@ -46,6 +46,8 @@ type Room struct {
 	// Free is the number of bytes available to this process, excluding the reserve. Total is the size
 	// of the file system.
 	Free, Total int64
+	// Reserved is the part of Total that the file system keeps for privileged users.
+	Reserved int64
 	// Aside is the current size of the reserve in bytes. It is 0 after the reserve file was deleted to
 	// free space.
 	Aside int64
@@ -130,7 +132,7 @@ func (s *spaceReserve) check() time.Duration {
 // 0. They need no reserve, and so end any shortage.
 func (s *spaceReserve) usage() (Room, bool) {
 	u := volume.Of(s.root)
-	r := Room{Free: u.Free, Total: u.Total}
+	r := Room{Free: u.Free, Total: u.Total, Reserved: u.Reserved}
 	if u.FreeInodes > 0 || !s.inodes.uncounted.Load() {
 		r.FreeInodes, r.TotalInodes = u.FreeInodes, u.TotalInodes
 	}

@@ -218,7 +218,8 @@ type LogDir struct {
 	Failed bool
 	// Cordoned directories receive no new replicas.
 	Cordoned bool
-	// TotalBytes and UsableBytes describe the file system. They are -1 if unknown.
+	// TotalBytes and UsableBytes describe the file system, without the space that it reserves.
+	// They are -1 if unknown.
 	TotalBytes, UsableBytes int64
 	// Replicas and LogBytes cover the replicas in the response, including future ones.
 	Replicas int
@@ -231,7 +232,7 @@ func (d LogDir) Full() bool { return d.TotalBytes > 0 && d.UsableBytes == 0 }
 func logDirsOf(response *kmsg.DescribeLogDirsResponse) (all []LogDir) {
 	for _, d := range response.Dirs {
 		dir := LogDir{Path: d.Dir, Failed: d.ErrorCode != 0, Cordoned: d.IsCordoned,
-			TotalBytes: d.TotalBytes, UsableBytes: d.UsableBytes}
+			TotalBytes: d.TotalBytes - dirstate.ReadSpace(&d).Reserved, UsableBytes: d.UsableBytes}
 		for _, t := range d.Topics {
 			for _, p := range t.Partitions {
 				dir.Replicas++

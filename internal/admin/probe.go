@@ -93,6 +93,7 @@ func (b *BrokerHealth) probeFenced(ctx context.Context, client *kgo.Client) {
 
 func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) error {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
+	dirstate.RequestSpace(q)
 	if b.Logs == nil {
 		q.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list every partition
 	}

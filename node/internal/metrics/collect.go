@@ -82,7 +82,7 @@ func (p *page) addDiskSpace(directories []*diskio.Directory) {
 			labels = []string{"directory", d.Path()}
 		}
 		p.put(r.Free, "odradek_disk_free_bytes", labels...)
-		p.put(r.Total, "odradek_disk_total_bytes", labels...)
+		p.put(r.Total-r.Reserved, "odradek_disk_total_bytes", labels...)
 		p.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
 		p.put(stats.One(r.Full), "odradek_disk_full", labels...)
 		p.put(stats.One(r.OutOfInodes), "odradek_disk_out_of_inodes", labels...)
