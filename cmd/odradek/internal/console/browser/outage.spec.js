@@ -40,6 +40,8 @@ test.describe("three nodes", () => {
     for (const page of [pages.overview, pages.partitions, pages.group]) {
       await expect(page.getByText(/Not updated since [\d:]+ UTC/)).toBeVisible();
     }
+    await expect(pages.overview.locator("#overview")).not.toContainText(/Healthy|all up/);
+    await expect(pages.overview.locator("#overview .good")).toHaveCount(0);
     await expect(pages.group.locator("#lag")).not.toHaveText("0");
     await expect(pages.tail.locator("#status")).toContainText(/reconnecting|retrying/i);
     await expect(pages.tail.locator(".record")).toHaveCount(3);
@@ -57,11 +59,24 @@ test("a page survives a restart of the console", async ({ page, sandbox, cluster
   const listen = ["--listen", await sandbox.address()];
   const { url, process } = await cluster.console(...listen);
   await page.goto(url);
+  const healthy = page.getByText("Healthy", { exact: true });
+  await expect(healthy).toBeVisible();
   await process.kill();
   const notice = page.getByText("The console is not responding");
   await expect(notice).toBeVisible();
+  await expect(healthy).toHaveCount(0);
   await cluster.console(...listen);
   await expect(notice).toBeHidden();
+  await expect(healthy).toHaveClass(/good/);
+});
+
+test("a page is stale while its update hangs", async ({ page }) => {
+  await page.goto("/");
+  const up = page.locator("#node-1 .badge");
+  await expect(up).toHaveText("Up");
+  await page.route("**/", () => {}); // never responds
+  await expect(page.getByText("The update is taking long")).toBeVisible();
+  await expect(up).toHaveText("Unknown");
 });
 
 /** @typedef {Awaited<ReturnType<typeof openPages>>} Pages */

@@ -7,6 +7,10 @@ import { formatClock, localize } from "./time.js";
 
 const requestMillisMax = 60000;
 const retryMillis = 3000;
+// A page is marked as stale while its update takes longer than this.
+const overdueMillis = 8000;
+// The same for a page whose content is older than requestMillisMax, as after a tab was hidden.
+const outdatedMillis = 1000;
 
 let timer = 0;
 let inFlight = new AbortController();
@@ -32,7 +36,7 @@ function schedule(millis) {
 }
 
 /**
- * Updates the live elements now. After a failure they keep their content, under a notice.
+ * Updates the live elements now. After a failure they keep their figures, marked as stale.
  * @param {boolean} [quick] Whether to get the page without its slow data first.
  */
 export async function refresh(quick = false) {
@@ -41,7 +45,13 @@ export async function refresh(quick = false) {
   inFlight = new AbortController();
   const { signal } = inFlight;
   const begin = performance.now();
+  const grace = Date.now() - updated > requestMillisMax ? outdatedMillis : overdueMillis;
+  const overdue = window.setTimeout(() => {
+    const isReported = document.body.classList.contains("stale");
+    if (interval() < Infinity && !isReported) report("The update is taking long.");
+  }, grace);
   const failure = await update(signal, quick).catch(() => "The console is not responding.");
+  clearTimeout(overdue);
   if (signal.aborted) return;
   report(failure);
   const elapsed = performance.now() - begin;
@@ -86,4 +96,12 @@ function report(failure) {
   const text = failure && `Not updated since ${formatClock(updated)}; retrying. ${failure}`;
   notice.hidden = !failure;
   if (notice.textContent !== text) notice.textContent = text;
+  document.body.classList.toggle("stale", failure !== "");
+  if (!failure) return;
+  // Withdraw every claim that something is well. The next update restores those that still hold.
+  for (const claim of document.querySelectorAll("[data-live] :is(.good, [data-claim])")) {
+    if (claim.matches(".notice, [data-fact]")) continue;
+    claim.classList.remove("good");
+    claim.textContent = claim.matches("small") ? "" : "Unknown";
+  }
 }

@@ -46,6 +46,12 @@ document.addEventListener("input", ({ target }) => {
   filterTimer = window.setTimeout(() => filter(form), typingMillis);
 });
 
+// A data-preview element shows or applies the submitted input, so any edit invalidates it.
+document.addEventListener("input", ({ target }) => {
+  if (!(target instanceof Element && target.closest("main form"))) return;
+  for (const preview of document.querySelectorAll("[data-preview]")) preview.remove();
+});
+
 document.addEventListener("submit", (event) => {
   const form = event.target;
   if (!(form instanceof HTMLFormElement) || !form.matches("[data-filter]")) return;
