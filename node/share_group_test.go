@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -144,11 +145,12 @@ func (g *shareGroup) reset(offsets ...int64) error {
 func (g *shareGroup) await(join bool, want string) (coordinator int32) {
 	g.t.Helper()
 	got := ""
+	failed := func(p admin.GroupPartition) bool { return p.Err != nil }
 	for g.ctx.Err() == nil { // no sleep is needed: each iteration waits for responses
 		if join {
 			g.heartbeat(0)
 		}
-		groups, err := admin.DescribeGroups(g.ctx, g.client, []string{"g"})
+		groups, err := admin.DescribeCommitted(g.ctx, g.client, []string{"g"})
 		if err != nil {
 			g.t.Log(err)
 			continue
@@ -165,7 +167,7 @@ func (g *shareGroup) await(join bool, want string) (coordinator int32) {
 		for _, m := range group.Members {
 			got += fmt.Sprint(" holds ", m.Assigned.Count())
 		}
-		if got == want && group.Err == nil && group.Lag() >= 0 {
+		if got == want && group.Err == nil && !slices.ContainsFunc(group.Partitions, failed) {
 			return group.Coordinator.NodeID
 		}
 	}

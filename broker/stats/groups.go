@@ -18,7 +18,8 @@ type Group struct {
 	Offsets []GroupOffset
 }
 
-// GroupOffset is a committed offset, or the start offset of a share group.
+// GroupOffset is a committed offset, or the start offset of a share group. Offset is negative for a
+// partition in which the group has not committed.
 type GroupOffset struct {
 	Topic     string
 	Partition kafka.Partition

@@ -38,6 +38,7 @@ func TestMetricsReportConsumerLag(t *testing.T) {
 		`kafka_consumergroup_current_offset{consumergroup="my \"own\"",topic="orders",partition="1"} 4`,
 		`kafka_consumergroup_current_offset{consumergroup="pay",topic="orders",partition="0"} 0`,
 		`kafka_consumergroup_current_offset{consumergroup="pay",topic="orders",partition="1"} 2`,
+		`kafka_consumergroup_lag{consumergroup="my \"own\"",topic="orders",partition="0"} 0`,
 		`kafka_consumergroup_lag{consumergroup="my \"own\"",topic="orders",partition="1"} 1`,
 		`kafka_consumergroup_lag{consumergroup="pay",topic="orders",partition="0"} 0`,
 		`kafka_consumergroup_lag{consumergroup="pay",topic="orders",partition="1"} 3`,

@@ -40,6 +40,7 @@ const importOrder = `
 	core/env, internal/storage/textsum < internal/tiered/remote;
 	core/kafka, internal/protocol/wiretag < internal/protocol/ancestry, internal/protocol/statetopic
 		< core/metadata/config, internal/tiered/remote, internal/client/gateway;
+	internal/protocol/wiretag < internal/protocol/unread < broker, internal/admin;
 	core/order < internal/placement;
 	internal/placement, internal/protocol/wiretag < internal/protocol/healing
 		< internal/protocol/healing/ledger, internal/admin, jepsen/live;

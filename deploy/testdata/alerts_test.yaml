@@ -695,6 +695,14 @@ tests:
         values: 1x70
       - series: kafka_consumergroup_members{job="odradek",consumergroup="empty"}
         values: 0x70
+      - series: kafka_consumergroup_lag{job="odradek",consumergroup="uncommitted",partition="0"}
+        values: 0x9 5x60
+      - series: kafka_consumergroup_members{job="odradek",consumergroup="uncommitted"}
+        values: 1x70
+      - series: kafka_consumergroup_lag{job="odradek",consumergroup="latest",partition="0"}
+        values: 5x70
+      - series: kafka_consumergroup_members{job="odradek",consumergroup="latest"}
+        values: 1x70
     alert_rule_test:
       - {alertname: OdradekConsumerGroupStalled, eval_time: 24m}
       - alertname: OdradekConsumerGroupStalled
@@ -703,6 +711,10 @@ tests:
           - exp_labels: {severity: warning, job: odradek, consumergroup: stuck}
             exp_annotations:
               summary: Group stuck has members and lag, but makes no progress.
+              description: Check its consumers with `odradek groups describe`.
+          - exp_labels: {severity: warning, job: odradek, consumergroup: uncommitted}
+            exp_annotations:
+              summary: Group uncommitted has members and lag, but makes no progress.
               description: Check its consumers with `odradek groups describe`.
 
   - name: MetricsOmitted

@@ -33,9 +33,6 @@ type Group struct {
 	// Err is set if the group could not be described. It is kerr.GroupIDNotFound for an unknown
 	// group.
 	Err error
-
-	// lagUnknown is set if a share partition could not be described.
-	lagUnknown bool
 }
 
 // Member is a member of a group.
@@ -58,20 +55,15 @@ type Member struct {
 // Active reports whether the group has members that could commit offsets.
 func (g *Group) Active() bool { return g.Err == nil && g.State != "Empty" }
 
-// DescribeGroups returns the members, committed offsets and lag of the named groups. Like Kafka's
-// tools, it tries the consumer protocol first, and then the other group types.
-func DescribeGroups(
-	ctx context.Context, client *kgo.Client, names []string,
-) (map[string]*Group, error) {
-	groups, err := DescribeCommitted(ctx, client, names)
-	if err != nil {
-		return groups, err
-	}
-	return groups, addLag(ctx, kadm.NewClient(client), groups)
+// IsConnect reports whether a protocol type belongs to Connect workers. Such a group has no lag,
+// because its committed offsets are not consumer positions.
+func IsConnect(protocol string) bool {
+	return protocol == "connect" || protocol == "odradek-connect"
 }
 
-// DescribeCommitted is like DescribeGroups, but queries only the coordinators. It does not set the
-// End of a partition, and sets its Lag only in a share group.
+// DescribeCommitted returns the members and committed offsets of the named groups. Like Kafka's
+// tools, it tries the consumer protocol first, and then the other group types. It queries only the
+// coordinators; package lag adds the lag.
 func DescribeCommitted(
 	ctx context.Context, client *kgo.Client, names []string,
 ) (map[string]*Group, error) {

@@ -34,8 +34,7 @@ func findShareGroups(ctx context.Context, adm *kadm.Client, groups map[string]*G
 	}
 }
 
-// addShareOffsets fills in the Partitions of share groups, except for their end offsets. A failure
-// sets the group's Err.
+// addShareOffsets fills in the Partitions of share groups. A failure sets the group's Err.
 func addShareOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*Group) {
 	names := groupsWhere(groups, func(g *Group) bool { return g.Err == nil && g.Type == "Share" })
 	if len(names) == 0 {
@@ -59,7 +58,6 @@ func addShareOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*G
 			for _, o := range partitions {
 				if o.Err != nil {
 					o.StartOffset, o.LeaderEpoch, o.Lag = -1, -1, -1
-					g.lagUnknown = true
 				}
 				g.Partitions = append(g.Partitions, GroupPartition{Topic: o.Topic, Partition: o.Partition,
 					Committed: o.StartOffset, LeaderEpoch: o.LeaderEpoch, Lag: max(o.Lag, -1), Err: o.Err})

@@ -18,39 +18,10 @@ type GroupPartition struct {
 	Committed   int64
 	LeaderEpoch int32
 	Metadata    string
-	End         int64   // -1 if unavailable
-	Lag         int64   // -1 if Committed or End is -1
+	Lag         int64   // -1 if unknown; outside a share group, only package lag sets it
 	Member      *Member // nil if unassigned
 	// Err is set if the state of a share partition is unavailable.
 	Err error
-}
-
-// Lag returns the total lag in records, or -1 if it is unknown. Partitions without a committed
-// offset do not count, because the consumer's reset policy decides where they start.
-func (g *Group) Lag() (total int64) {
-	if g.lagUnknown {
-		return -1
-	}
-	for _, p := range g.Partitions {
-		if p.Committed < 0 {
-			continue
-		}
-		if p.Lag < 0 {
-			return -1
-		}
-		total += p.Lag
-	}
-	return total
-}
-
-// Uncommitted returns the number of partitions that are assigned, but have no committed offset.
-func (g *Group) Uncommitted() (count int) {
-	for _, p := range g.Partitions {
-		if p.Committed < 0 && p.Member != nil {
-			count++
-		}
-	}
-	return count
 }
 
 // ListedOffset returns the offset of a partition, or -1 if it is missing or has an error.
@@ -73,29 +44,6 @@ func addOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*Group)
 		groups[name].setPartitions(fetched[name].Fetched)
 	}
 	addShareOffsets(ctx, adm, groups)
-	return nil
-}
-
-// addLag sets the end offsets and the lag of the groups that have no error.
-func addLag(ctx context.Context, adm *kadm.Client, groups map[string]*Group) error {
-	names := groupsWhere(groups, func(g *Group) bool { return g.Err == nil })
-	topics := kadm.TopicsSet{}
-	for _, name := range names {
-		for _, p := range groups[name].Partitions {
-			topics.Add(p.Topic)
-		}
-	}
-	if len(topics) == 0 {
-		return nil // kadm would list every topic
-	}
-	// A partial result is useful: only offline partitions lack an end offset.
-	ends, err := adm.ListEndOffsets(ctx, topics.Topics()...)
-	if err != nil && len(ends) == 0 {
-		return wrap("list end offsets", err)
-	}
-	for _, name := range names {
-		groups[name].setLag(ends)
-	}
 	return nil
 }
 
@@ -125,18 +73,4 @@ func (g *Group) setPartitions(committed kadm.OffsetResponses) {
 
 func compareGroupPartitions(a, b GroupPartition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-}
-
-func (g *Group) setLag(ends kadm.ListedOffsets) {
-	for i := range g.Partitions {
-		p := &g.Partitions[i]
-		p.End = ListedOffset(ends, p.Topic, p.Partition)
-		if g.Type == "Share" {
-			continue // the broker has computed the lag
-		}
-		p.Lag = -1
-		if p.End >= 0 && p.Committed >= 0 {
-			p.Lag = max(0, p.End-p.Committed)
-		}
-	}
 }

@@ -4,9 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/internal/protocol/unread"
 )
 
 // ResetRequest is the input of PlanReset.
@@ -26,13 +30,19 @@ type OffsetReset struct {
 	Partition int32
 	Committed int64 // -1 if there is none
 	Offset    int64 // the new offset
-	// The log holds the offsets [Start, End).
-	Start, End int64
+	// Log has Markers only after lag.AddMarkers.
+	unread.Log
 	// Note explains why Offset differs from the requested offset.
 	Note string
 	// Err is set if the rule does not apply to this partition. Offset is then invalid.
 	Err error
 }
+
+// Skipped returns the number of offsets that the group has left to read, and will not read.
+func (r OffsetReset) Skipped() int64 { return r.Between(r.Committed, r.Offset) }
+
+// Repeated returns the number of offsets that the group will read again.
+func (r OffsetReset) Repeated() int64 { return r.Between(r.Offset, r.Committed) }
 
 // PlanReset computes the new offset of each partition. It commits nothing.
 func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetReset, error) {
@@ -59,7 +69,7 @@ func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetR
 				rule.Value = r.Offsets[t.Topic][partition].At
 			}
 			reset := OffsetReset{Topic: t.Topic, Partition: partition, Committed: p.committed,
-				Start: p.start, End: p.end}
+				Log: unread.Log{Start: p.start, End: p.end}}
 			reset.Offset, reset.Note, reset.Err = rule.resolve(p)
 			plan = append(plan, reset)
 		}
@@ -92,10 +102,11 @@ func CommitReset(
 	return responses.Sorted(), err
 }
 
-// ExistingPartitions returns the partitions of a group whose topics still exist, and the names of
-// the topics that have been deleted.
+// ExistingPartitions returns all partitions of a group's topics, and the names of the topics that
+// have been deleted. For a rule that is relative to the committed offset, it omits the partitions
+// that have none.
 func ExistingPartitions(
-	ctx context.Context, adm *kadm.Client, g *Group,
+	ctx context.Context, adm *kadm.Client, g *Group, rule ResetRule,
 ) (existing Assignment, deleted []string, err error) {
 	if len(g.Partitions) == 0 {
 		return nil, nil, nil
@@ -111,9 +122,13 @@ func ExistingPartitions(
 	for _, t := range AssignmentOf(set) {
 		if errors.Is(metadata.Topics[t.Topic].Err, kerr.UnknownTopicOrPartition) {
 			deleted = append(deleted, t.Topic)
-		} else {
-			existing = append(existing, t)
+			continue
 		}
+		all := metadata.Topics[t.Topic].Partitions
+		if len(all) > 0 && rule.Kind != ResetToCurrent && rule.Kind != ResetByShift {
+			t.Partitions = slices.Sorted(maps.Keys(all))
+		}
+		existing = append(existing, t)
 	}
 	return existing, deleted, nil
 }

@@ -14,6 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/protocol/unread"
 )
 
 // ListOffsets (key 2) looks up offsets by timestamp, or by a sentinel such as earliest or latest.
@@ -89,6 +90,7 @@ func (h *Handler) listEach(t *task.Task, body *kmsg.ListOffsetsRequest, ids []ka
 	requested []kmsg.ListOffsetsRequestTopicPartition,
 	results []*kmsg.ListOffsetsResponseTopicPartition) {
 	committed := body.IsolationLevel == 1
+	wantsMarkers := unread.WantsMarkers(body)
 	remote := make([]*tiering.Lookup, len(ids))
 	store := func(i int, hosted *partitions.Hosted, found listedOffset, code kafka.ErrorCode) {
 		if code == kafka.None && !hosted.Leads() {
@@ -114,6 +116,12 @@ func (h *Handler) listEach(t *task.Task, body *kmsg.ListOffsetsRequest, ids []ka
 				hosted.FetchLimit(committed), timeoutOf(body))
 		} else {
 			store(i, hosted, found, code)
+		}
+		isLatest := kafka.Timestamp(requested[i].Timestamp) == kafka.LatestTimestamp
+		if wantsMarkers && isLatest && results[i].ErrorCode == 0 {
+			if markers, ok := hosted.Markers(t, found.offset); ok {
+				unread.WriteMarkers(results[i], markers)
+			}
 		}
 		t.Pace(1)
 	})

@@ -52,7 +52,7 @@ type candidate struct {
 	stats.Group
 	// coordinator is used only on its own shard.
 	coordinator *coordinators.Coordinator
-	// size is the number of offsets, and committed the time of the latest.
+	// size is the number of partitions, and committed the time of the latest commit.
 	size      int
 	committed kafka.Timestamp
 	isShare   bool
@@ -139,9 +139,19 @@ func measure(c *Collector, machine *group.Coordinator, g *candidate) {
 		return
 	}
 	for _, value := range machine.Offsets(g.ID) {
-		g.size++
 		g.committed = max(g.committed, value.CommitTimestamp)
 	}
+	for _, name := range machine.ConsumedTopics(g.ID) {
+		g.size += c.partitionCount(name)
+	}
+}
+
+// partitionCount returns 0 for a topic that does not exist.
+func (c *Collector) partitionCount(name string) int {
+	if topic := c.Image.Topic(name); topic != nil {
+		return topic.PartitionCount()
+	}
+	return 0
 }
 
 // comparePriority puts groups with members first, from small to large, so that one huge group does
@@ -166,7 +176,8 @@ func selectOffsets(groups []*candidate, room int) {
 	}
 }
 
-// copyOffsets copies a group's offsets, or only lists the partitions of a share group.
+// copyOffsets lists every partition of a group's topics. It adds their offsets, except for a share
+// group.
 func (c *Collector) copyOffsets(g *candidate) {
 	machine := machineOf(g.coordinator)
 	if machine == nil {
@@ -183,10 +194,17 @@ func (c *Collector) copyOffsets(g *candidate) {
 		}
 		return
 	}
-	for key, value := range machine.Offsets(g.ID) {
-		if value.Offset >= 0 && c.Image.Topic(key.Topic) != nil {
+	first := map[string]int{} // the index of each topic's partition 0
+	for _, name := range machine.ConsumedTopics(g.ID) {
+		first[name] = len(g.Offsets)
+		for p := range kafka.Partition(c.partitionCount(name)) {
 			g.Offsets = append(g.Offsets,
-				stats.GroupOffset{Topic: key.Topic, Partition: key.Partition, Offset: value.Offset})
+				stats.GroupOffset{Topic: name, Partition: p, Offset: kafka.NoOffset})
+		}
+	}
+	for key, value := range machine.Offsets(g.ID) {
+		if key.Partition >= 0 && int(key.Partition) < c.partitionCount(key.Topic) {
+			g.Offsets[first[key.Topic]+int(key.Partition)].Offset = value.Offset
 		}
 	}
 	g.read = true

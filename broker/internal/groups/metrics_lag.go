@@ -8,6 +8,7 @@ import (
 	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/unread"
 )
 
 // lagPartitionsMax limits the size of a ListOffsets request.
@@ -20,14 +21,14 @@ type partitionName struct {
 
 // addLag sets the lag of every offset. A leader that fails affects only its own partitions.
 func (c *Collector) addLag(t *task.Task, groups []stats.Group) {
-	ends := map[partitionName]kafka.Offset{}
+	logs := map[partitionName]*unread.Log{}
 	byLeader := map[kafka.BrokerID][]partitionName{}
 	var leaders []kafka.BrokerID
 	eachOffset(t, groups, func(name partitionName, _ *stats.GroupOffset) {
-		if _, listed := ends[name]; listed {
+		if logs[name] != nil {
 			return
 		}
-		ends[name] = kafka.NoOffset
+		logs[name] = &unread.Log{Start: -1, End: -1}
 		leader := c.leaderOf(name)
 		if leader != kafka.NoBroker && byLeader[leader] == nil {
 			leaders = append(leaders, leader)
@@ -35,12 +36,17 @@ func (c *Collector) addLag(t *task.Task, groups []stats.Group) {
 		byLeader[leader] = append(byLeader[leader], name)
 	})
 	task.Each(t, "read end offsets", len(leaders), len(leaders), func(t *task.Task, i int) {
-		c.readEnds(t, leaders[i], byLeader[leaders[i]], ends)
+		if c.readOffsets(t, leaders[i], byLeader[leaders[i]], kafka.EarliestTimestamp, logs) {
+			c.readOffsets(t, leaders[i], byLeader[leaders[i]], kafka.LatestTimestamp, logs)
+		}
 	})
 	eachOffset(t, groups, func(name partitionName, o *stats.GroupOffset) {
 		o.Lag = -1
-		if end := ends[name]; end >= 0 && o.Finished >= 0 {
-			o.Lag = max(0, int64(end-o.Offset)-int64(o.Finished))
+		if l := logs[name]; l.Start >= 0 && l.End >= 0 && o.Finished >= 0 {
+			o.Lag = l.Lag(int64(o.Offset))
+			if o.Finished > 0 {
+				o.Lag = min(o.Lag, max(0, l.End-int64(o.Offset)-int64(o.Finished)))
+			}
 		}
 	})
 }
@@ -63,27 +69,35 @@ func (c *Collector) leaderOf(name partitionName) kafka.BrokerID {
 	return topic.Partition(name.partition).Leader
 }
 
-// readEnds stores the high watermarks of one leader's partitions in ends.
-func (c *Collector) readEnds(t *task.Task, leader kafka.BrokerID, names []partitionName,
-	ends map[partitionName]kafka.Offset) {
+// readOffsets stores the earliest or latest offsets of one leader's partitions in logs. It reports
+// whether the leader has responded.
+func (c *Collector) readOffsets(t *task.Task, leader kafka.BrokerID, names []partitionName,
+	timestamp kafka.Timestamp, logs map[partitionName]*unread.Log) bool {
 	for part := range slices.Chunk(names, lagPartitionsMax) {
-		response, ok := c.ListOffsets(t, leader, lagRequest(part)).(*kmsg.ListOffsetsResponse)
+		response, ok := c.ListOffsets(t, leader, lagRequest(part, timestamp)).(*kmsg.ListOffsetsResponse)
 		if !ok {
-			return
+			return false
 		}
 		for _, topic := range response.Topics {
 			for _, p := range topic.Partitions {
-				if p.ErrorCode == int16(kafka.None) {
-					ends[partitionName{topic.Topic, kafka.Partition(p.Partition)}] = kafka.Offset(p.Offset)
+				switch l := logs[partitionName{topic.Topic, kafka.Partition(p.Partition)}]; {
+				case l == nil || p.ErrorCode != int16(kafka.None):
+				case timestamp == kafka.EarliestTimestamp:
+					l.Start = p.Offset
+				default:
+					l.End = p.Offset
+					l.Markers, _ = unread.ReadMarkers(&p)
 				}
 			}
 		}
 		t.Pace(len(part))
 	}
+	return true
 }
 
-func lagRequest(names []partitionName) *kmsg.ListOffsetsRequest {
+func lagRequest(names []partitionName, timestamp kafka.Timestamp) *kmsg.ListOffsetsRequest {
 	q := &kmsg.ListOffsetsRequest{Version: endOffsetsVersion, ReplicaID: -1}
+	unread.RequestMarkers(q)
 	positions := map[string]int{}
 	for _, name := range names {
 		at, listed := positions[name.topic]
@@ -93,7 +107,7 @@ func lagRequest(names []partitionName) *kmsg.ListOffsetsRequest {
 			q.Topics = append(q.Topics, kmsg.ListOffsetsRequestTopic{Topic: name.topic})
 		}
 		p := kmsg.NewListOffsetsRequestTopicPartition()
-		p.Partition, p.Timestamp = int32(name.partition), int64(kafka.LatestTimestamp)
+		p.Partition, p.Timestamp = int32(name.partition), int64(timestamp)
 		q.Topics[at].Partitions = append(q.Topics[at].Partitions, p)
 	}
 	return q

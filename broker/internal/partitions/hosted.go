@@ -62,6 +62,8 @@ type Hosted struct {
 	watch replica.Watch
 	// checkpointed is the high watermark that was last collected for the checkpoint.
 	checkpointed replica.Checkpoint
+	// markers is the last result of Markers.
+	markers markerCount
 
 	// memory includes producerBytes and segmentBytes. It is nil once the partition is removed.
 	memory        *topicMemory

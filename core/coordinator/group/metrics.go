@@ -2,6 +2,7 @@ package group
 
 import (
 	"iter"
+	"slices"
 
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
@@ -28,3 +29,23 @@ var _ = []populated{classicGroup{}, (*consumerGroup)(nil), shareGroup{}, (*strea
 func (c *Coordinator) Offsets(id string) iter.Seq2[offset.Key, *record.OffsetCommitValue] {
 	return c.offsets.Of(id)
 }
+
+// ConsumedTopics returns the sorted names of the topics that a group subscribes to or has offsets
+// in. They need not exist.
+func (c *Coordinator) ConsumedTopics(id string) (names []string) {
+	if g, ok := c.group(id).(subscriber); ok {
+		names = g.SubscribedTopics()
+	}
+	for key := range c.offsets.Of(id) {
+		if len(names) == 0 || names[len(names)-1] != key.Topic {
+			names = append(names, key.Topic)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// subscriber is a group whose members commit offsets. The caller owns the returned list.
+type subscriber interface{ SubscribedTopics() []string }
+
+var _ = []subscriber{classicGroup{}, (*consumerGroup)(nil), (*streamsGroup)(nil)}

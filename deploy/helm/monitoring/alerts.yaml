@@ -354,11 +354,19 @@ groups:
           summary: "{{ $labels.instance }} has a certificate that expires within 14 days."
           description: Replace the certificate files. No restart is needed.
 
+      # A partition without a committed offset counts only if its lag has grown, because a consumer
+      # that starts at the end has nothing to commit until then.
       - alert: OdradekConsumerGroupStalled
         expr: |-
           count by (job, consumergroup) (
-            kafka_consumergroup_lag{job=~"odradek.*"} > 0
-            and changes(kafka_consumergroup_current_offset{job=~"odradek.*"}[5m]) == 0
+            (
+              kafka_consumergroup_lag{job=~"odradek.*"} > 0
+              and changes(kafka_consumergroup_current_offset{job=~"odradek.*"}[5m]) == 0
+            ) or (
+              delta(kafka_consumergroup_lag{job=~"odradek.*"}[1h]) > 0
+              and kafka_consumergroup_lag{job=~"odradek.*"}
+              unless kafka_consumergroup_current_offset{job=~"odradek.*"}
+            )
           )
           and on (job, consumergroup) kafka_consumergroup_members{job=~"odradek.*"} > 0
         for: 15m

@@ -83,10 +83,8 @@ func OfReset(owner string, plan []admin.OffsetReset) (i Impact) {
 	}
 	var skipped, repeated int64
 	for _, r := range plan {
-		if r.Committed >= 0 {
-			skipped += max(0, r.Offset-max(r.Committed, r.Start))
-			repeated += max(0, min(r.Committed, r.End)-r.Offset)
-		}
+		skipped += r.Skipped()
+		repeated += r.Repeated()
 	}
 	parts := []string{"set " + units.Plural(int64(len(plan)), "offset") + " of " + owner}
 	if skipped > 0 {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
 )
@@ -36,16 +35,9 @@ var (
 // fetching after ageBytesMax bytes. It starts with the partitions listed in first. It then takes
 // one partition from each group in turn, beginning with each group's most lagging partition.
 func (m *Measurement) AddAges(ctx context.Context, first ...*Partition) {
-	m.addAges(ctx, m.lagging(first))
-}
-
-func (m *Measurement) addAges(ctx context.Context, partitions []*Partition) {
 	var spent atomic.Int64
 	fetch := func(ctx context.Context, peek admin.Peek) (admin.Peeked, error) {
-		// Check the permission before fetching, so that a polling console page does not fill the broker's
-		// authorizer log with denials.
-		allowed := m.topics[peek.Topic].AuthorizedOperations
-		if allowed > 0 && allowed&(1<<kmsg.ACLOperationRead) == 0 {
+		if !m.mayRead(peek.Topic) {
 			return admin.Peeked{}, kerr.TopicAuthorizationFailed
 		}
 		if spent.Load() >= ageBytesMax {
@@ -55,7 +47,7 @@ func (m *Measurement) addAges(ctx context.Context, partitions []*Partition) {
 		spent.Add(int64(max(peeked.Bytes, fetchCostBytes)))
 		return peeked, err
 	}
-	m.eachLeader(ctx, partitions, func(ctx context.Context, leader int32, led []*Partition) {
+	m.eachLeader(ctx, m.lagging(first), func(ctx context.Context, leader int32, led []*Partition) {
 		known := map[admin.Peek]age{} // cache, as groups are often at the same offset
 		for _, p := range led {
 			peek := admin.Peek{Leader: leader, Topic: p.Topic, TopicID: m.topics[p.Topic].TopicID,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/internal/admin"
+	"odradek/internal/protocol/unread"
 )
 
 // ErrAgeSkipped means that AddAges reached its fetch limit, ageBytesMax, before it read the
@@ -19,15 +20,15 @@ type Group struct {
 	Partitions []*Partition
 }
 
-// Partition is a group's position in a partition. Its Lag counts the offsets that are left to read,
-// which excludes those that retention has deleted. If Lag is -1 because of a failure, Err is set.
+// Partition is a group's position in a partition. Package unread defines its Lag. If Lag is -1
+// because of a failure, Err is set.
 type Partition struct {
 	admin.GroupPartition
-	// Start is the log start offset, or -1 if it is unavailable.
-	Start int64
+	// Start, End and Markers are those of unread.Log. Start and End are -1 if they are unavailable.
+	Start, End, Markers int64
 	// TopicDeleted is set if the group has an offset for a topic or partition that no longer exists.
 	TopicDeleted bool
-	// NoRecords is set if the unconsumed offsets are all transaction markers or have been compacted
+	// NoRecords is set if the unconsumed offsets are all transaction markers, aborted or compacted
 	// away. Lag is then 0.
 	NoRecords bool
 	// Oldest is the timestamp of the first unconsumed record. If it is zero although Lag is
@@ -49,11 +50,14 @@ func (p *Partition) Expired() int64 {
 	return p.Next() - p.Committed
 }
 
-// setLag computes Lag from Start and End.
+// setLag computes Lag and NoRecords from the offsets.
 func (p *Partition) setLag() {
-	left := max(0, p.End-p.Next())
+	left := unread.Log{Start: p.Start, End: p.End, Markers: p.Markers}.Lag(p.Committed)
+	p.NoRecords = left == 0 && p.Next() < p.End
 	switch {
-	case p.Err != nil || p.Committed < 0:
+	case p.Err != nil:
+		p.Lag = -1
+	case p.share && p.Committed < 0: // the first fetch decides which records are jobs
 		p.Lag = -1
 	case p.share && p.Lag >= 0:
 		p.Lag = min(p.Lag, left) // the broker's lag already excludes finished records
@@ -73,8 +77,7 @@ type Total struct {
 	AgeErr error
 }
 
-// Sum returns the total of partitions. Those without a committed offset do not count, because the
-// consumer's reset policy decides where they start.
+// Sum returns the total of partitions.
 func Sum(partitions ...*Partition) Total {
 	total := Total{Lag: -1}
 	for _, p := range partitions {

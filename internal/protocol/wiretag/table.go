@@ -5,6 +5,10 @@ const (
 	// Lineage is in a Fetch response for the metadata log. It summarizes the responder's history.
 	Lineage = 10_001
 
+	// Markers is empty in a ListOffsets request. In a partition of the response it is
+	// unread.Log.Markers, as a varint.
+	Markers = 10_000
+
 	// Ancestry is empty in a Metadata request. In the response it holds an ancestry.Cluster, and in
 	// each restored topic its ancestors.
 	Ancestry = 10_000

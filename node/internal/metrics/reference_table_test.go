@@ -198,7 +198,8 @@ var sections = []section{
 			{"kafka_log_logmanager_logdirectoryoffline", "logdirectory",
 				"1 if the log directory has failed."},
 			{"odradek_disk_free_bytes", "directory", "Free space of the file system."},
-			{"odradek_disk_total_bytes", "directory", "Size of the file system."},
+			{"odradek_disk_total_bytes", "directory",
+				"Used plus free space of the file system, without the blocks that it reserves for root."},
 			{"odradek_disk_kept_aside_bytes", "directory",
 				"Space that the node has reserved for when the disk is full."},
 			{"odradek_disk_full", "directory",
@@ -268,7 +269,8 @@ var sections = []section{
 				"The committed offset, including a commit that is still being replicated. A share " +
 					"group reports its start offset."},
 			{"kafka_consumergroup_lag", "consumergroup topic partition",
-				"Offsets between the committed offset and the end of the partition."},
+				"Offsets left to read, for every partition of the group's topics. It is 0 if only " +
+					"transaction markers and aborted records remain."},
 			{"odradek_offsets_scrape_success", "",
 				"0 if a group or share coordinator could not be read."},
 			{"odradek_metrics_unknown_lags", "",

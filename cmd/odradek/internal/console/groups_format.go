@@ -109,18 +109,12 @@ func typeName(groupType, protocol string) string {
 	switch {
 	case groupType != "Classic" && groupType != "":
 		return groupType
-	case isConnect(protocol):
+	case admin.IsConnect(protocol):
 		return "Connect"
 	case protocol == "" || protocol == "consumer":
 		return "Classic"
 	}
 	return "Other"
-}
-
-// isConnect reports whether a protocol type belongs to Connect workers. Such a group has no lag,
-// because its committed offsets are not consumer positions.
-func isConnect(protocol string) bool {
-	return protocol == "connect" || protocol == "odradek-connect"
 }
 
 func recordURL(topic string, partition int32, offset int64) string {

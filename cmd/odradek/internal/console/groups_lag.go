@@ -3,12 +3,10 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin/lag"
-	"odradek/internal/base/units"
 )
 
 // lagPage is the data of a group's main tab. The lag figures are filled in only by a live update,
@@ -64,10 +62,6 @@ func (p *lagPage) measure(r *web.Request) {
 	p.List = web.Paginate(r, matching)
 	now := time.Now()
 	p.Total, p.Caveats = newFigures(group.Total(), now), caveatsOf(m)
-	if n := group.Uncommitted(); n > 0 {
-		p.Caveats.Note = strings.TrimSpace("The lag omits " + units.Plural(int64(n), "partition") +
-			" without a committed offset. " + p.Caveats.Note)
-	}
 	for _, partition := range group.Partitions {
 		p.LagMax, p.Expired = max(p.LagMax, partition.Lag), p.Expired+partition.Expired()
 	}

@@ -114,15 +114,10 @@ func (p *groupListPage) rank(r *web.Request, groups []admin.ListedGroup) {
 	for _, g := range groups {
 		names = append(names, g.Name)
 	}
-	var tolerance int64
-	if p.Reused = len(names) > ranksPerUpdate; p.Reused {
-		tolerance = rankTolerance
-	}
+	p.Reused = len(names) > ranksPerUpdate
 	lags := web.State[ranking](r.Session).lags(r.Context(), p.Topic, names,
 		r.Timeout()/rankTimeDivisor, time.Now, func(chunk []string) (ranks []int64) {
-			m := p.measure(r, chunk)
-			m.DiscountMarkers(r.Context(), tolerance)
-			for _, g := range m.Groups {
+			for _, g := range p.measure(r, chunk).Groups {
 				ranks = append(ranks, rankOf(g.Total()))
 			}
 			return ranks
@@ -147,10 +142,16 @@ func (p *groupListPage) measure(r *web.Request, names []string) *lag.Measurement
 	groups := lag.Describe(r.Context(), r.Client(), names...)
 	for _, g := range groups {
 		g.Partitions = slices.DeleteFunc(g.Partitions, func(partition admin.GroupPartition) bool {
-			return isConnect(g.Protocol) || p.Topic != "" && partition.Topic != p.Topic
+			return admin.IsConnect(g.Protocol) || p.Topic != "" && partition.Topic != p.Topic
 		})
 	}
-	return lag.Measure(r.Context(), r.Client(), groups...)
+	m := lag.Measure(r.Context(), r.Client(), groups...)
+	for _, g := range m.Groups { // Measure adds the topics that the members subscribe to
+		g.Partitions = slices.DeleteFunc(g.Partitions, func(partition *lag.Partition) bool {
+			return p.Topic != "" && partition.Topic != p.Topic
+		})
+	}
+	return m
 }
 
 func (p *groupListPage) addLag(r *web.Request, m *lag.Measurement) {

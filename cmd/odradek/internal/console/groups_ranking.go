@@ -22,9 +22,6 @@ const (
 	// reused for rankReusePerGroup times the length of the list.
 	ranksPerUpdate    = 1000
 	rankReusePerGroup = 3 * time.Second / ranksPerUpdate
-	// rankTolerance is the number of transaction markers that may count towards a group's position
-	// in a list longer than ranksPerUpdate. Detecting them takes a fetch per partition.
-	rankTolerance = 16
 	// rankGrace is how long a measurement is kept after its last use.
 	rankGrace = time.Minute
 )

@@ -25,18 +25,13 @@ type resetPage struct {
 	// Active is the error to show if the group has members, which prevents a reset.
 	Active error
 	Rule   admin.ResetRule
-	Rows   []resetRow
+	Rows   []admin.OffsetReset
 	// Plan is the encoded form of the rows that can be applied, and Count is their number.
 	Plan  string
 	Count int
 	// Repeated and Skipped count the offsets, over all Rows, that the group would consume again or
 	// skip after the reset.
 	Repeated, Skipped int64
-}
-
-type resetRow struct {
-	admin.OffsetReset
-	Repeated, Skipped, Lag int64
 }
 
 func previewReset(r *web.Request, s groupSubject) error {
@@ -58,16 +53,13 @@ func (p *resetPage) plan(r *web.Request) (err error) {
 		return err
 	}
 	plan, err := planReset(r, admin.ResetRequest{Group: p.Group, Partitions: partitions, Rule: p.Rule})
-	for _, reset := range plan {
-		row := resetRow{OffsetReset: reset, Lag: reset.End - reset.Offset}
-		if reset.Err == nil && reset.Committed >= 0 {
-			row.Repeated = max(0, reset.Committed-reset.Offset)
-			row.Skipped = max(0, reset.Offset-reset.Committed)
-		}
-		p.Rows = append(p.Rows, row)
-		p.Repeated, p.Skipped = p.Repeated+row.Repeated, p.Skipped+row.Skipped
-	}
+	lag.AddMarkers(r.Context(), r.Client(), plan)
+	p.Rows = slices.Clone(plan)
 	plan = slices.DeleteFunc(plan, func(reset admin.OffsetReset) bool { return reset.Err != nil })
+	for _, reset := range plan {
+		p.Repeated += reset.Repeated()
+		p.Skipped += reset.Skipped()
+	}
 	p.Plan, p.Count = encodePlan(plan), len(plan)
 	return err
 }

@@ -55,7 +55,7 @@ func (s groupSubject) Path() string { return web.Path(s.Kind.Segment, s.Group.Na
 // not.
 func (s groupSubject) Consumes() bool {
 	g := s.Group
-	return !isConnect(g.Protocol) &&
+	return !admin.IsConnect(g.Protocol) &&
 		(typeName(g.Type, g.Protocol) != "Other" || len(g.Partitions) > 0)
 }
 

@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
+	"odradek/internal/admin/lag"
 	"odradek/internal/base/units"
 )
 
@@ -35,6 +36,9 @@ func describeCommand(k *connection.Connector) *cobra.Command {
 		Short: "Show a group's lag, members, assignments and state",
 		Long: `Show a group's state, its members and their assignments, and the committed offset, end
 offset and lag of each partition. --offsets, --members and --state each select one section.
+
+Every partition of the group's topics counts, from its start if the group has not committed in it.
+Deleted records do not count. The lag is 0 if only transaction markers and aborted records remain.
 
 Groups that use the consumer protocol (KIP-848) have epochs. The group epoch increases when members
 or subscriptions change. The assignment epoch follows when a new target assignment is computed, and
@@ -99,11 +103,11 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 				}
 			}
 		}
-		described, err := admin.DescribeGroups(ctx, client, names)
+		described, err := admin.DescribeCommitted(ctx, client, names)
 		if err != nil {
 			return err
 		}
-		var groups []*admin.Group
+		var found []*admin.Group
 		var failed error
 		for _, name := range names {
 			if err := described[name].Err; err != nil {
@@ -111,14 +115,17 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 					groupError(ctx, client, "describe group "+name, name, err, ""))
 				continue
 			}
-			groups = append(groups, described[name])
-			warnUnknownEnds(o.Console, described[name])
+			found = append(found, described[name])
 		}
-		if len(groups) == 0 && failed != nil {
+		if len(found) == 0 && failed != nil {
 			return failed
 		}
 		if o.topology {
-			return errors.Join(o.printTopologies(ctx, client, groups), failed)
+			return errors.Join(o.printTopologies(ctx, client, found), failed)
+		}
+		groups := lag.Await(ctx, client, found...).Groups
+		for _, g := range groups {
+			warnUnknownEnds(o.Console, g)
 		}
 		return errors.Join(o.print(groups), failed)
 	})
@@ -126,10 +133,10 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 
 // warnUnknownEnds reports the partitions whose lag is unknown because their end offset is
 // unavailable.
-func warnUnknownEnds(c *cli.Console, g *admin.Group) {
+func warnUnknownEnds(c *cli.Console, g *lag.Group) {
 	unknown := kadm.TopicsSet{}
 	for _, p := range g.Partitions {
-		if p.End < 0 && p.Lag < 0 {
+		if p.Err != nil {
 			unknown.Add(p.Topic, p.Partition)
 		}
 	}
@@ -139,7 +146,16 @@ func warnUnknownEnds(c *cli.Console, g *admin.Group) {
 	}
 }
 
-func (o *describeOptions) print(groups []*admin.Group) error {
+// totalLag returns a group's lag, or -1 if that of any partition is unknown.
+func totalLag(g *lag.Group) int64 {
+	total := g.Total()
+	if total.Err != nil {
+		return -1
+	}
+	return max(total.Lag, 0)
+}
+
+func (o *describeOptions) print(groups []*lag.Group) error {
 	terminal := o.Console.OutTerminal && !*o.asJSON
 	empty := "no groups; create one with `odradek consume TOPIC --group NAME`"
 	switch {
@@ -176,12 +192,12 @@ func (o *describeOptions) print(groups []*admin.Group) error {
 }
 
 // printRows prints one section for all groups as a single table.
-func (o *describeOptions) printRows(groups []*admin.Group) error {
+func (o *describeOptions) printRows(groups []*lag.Group) error {
 	section, empty := partitionRows, "no committed offsets or assigned partitions"
 	if o.members {
 		section, empty = memberRows, "no members"
 	}
-	all := section(&admin.Group{})
+	all := section(&lag.Group{Group: &admin.Group{}})
 	all.Empty = empty
 	for _, g := range groups {
 		all.Rows = append(all.Rows, section(g).Rows...)
@@ -194,18 +210,15 @@ func (o *describeOptions) printRows(groups []*admin.Group) error {
 }
 
 // groupHeading returns the summary that precedes a group's tables on a terminal.
-func groupHeading(g *admin.Group) string {
+func groupHeading(g *lag.Group) string {
 	kind := strings.ToLower(g.Type)
 	head := fmt.Sprintf("%s: %s group, %s", cli.Escape(g.Name), kind, g.State)
 	if g.Protocol != "consumer" && g.Protocol != kind && g.Protocol != "" {
 		head += ", protocol " + cli.Escape(g.Protocol)
 	}
 	head += ", " + units.Plural(int64(len(g.Members)), "member")
-	if lag := g.Lag(); lag >= 0 {
-		head += ", lag " + units.Count(lag)
-	}
-	if n := g.Uncommitted(); n > 0 {
-		head += ", not counting " + units.Plural(int64(n), "partition") + " without a committed offset"
+	if total := totalLag(g); total >= 0 {
+		head += ", lag " + units.Count(total)
 	}
 	head += fmt.Sprintf("\n  coordinator %d at %s:%d", g.Coordinator.NodeID, g.Coordinator.Host,
 		g.Coordinator.Port)
@@ -218,7 +231,7 @@ func groupHeading(g *admin.Group) string {
 	return head
 }
 
-func groupStateRows(groups []*admin.Group, empty string) *cli.Table {
+func groupStateRows(groups []*lag.Group, empty string) *cli.Table {
 	rows := &cli.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator",
 		"host",
 		"port", "members", "epoch", "assignment epoch", "lag"}, Empty: empty}
@@ -226,7 +239,7 @@ func groupStateRows(groups []*admin.Group, empty string) *cli.Table {
 		rows.Add(g.Name, g.Type, g.State, orNil(g.Assignor), g.Coordinator.NodeID, g.Coordinator.Host,
 			g.Coordinator.Port, len(g.Members), cli.NonNegative(int64(g.Epoch)),
 			cli.NonNegative(int64(g.AssignmentEpoch)),
-			cli.NonNegative(g.Lag()))
+			cli.NonNegative(totalLag(g)))
 	}
 	return rows
 }
@@ -238,7 +251,7 @@ func orNil(text string) any {
 	return text
 }
 
-func memberRows(g *admin.Group) *cli.Table {
+func memberRows(g *lag.Group) *cli.Table {
 	rows := &cli.Table{Columns: []string{"group", "member", "instance", "client", "host",
 		"protocol",
 		"epoch", "partitions", "assigned", "target", "subscribed"}}
@@ -267,7 +280,7 @@ func hideReconciled(t *cli.Table) {
 	}
 }
 
-func partitionRows(g *admin.Group) *cli.Table {
+func partitionRows(g *lag.Group) *cli.Table {
 	rows := &cli.Table{Columns: []string{"group", "topic", "partition", "committed", "end", "lag",
 		"member", "client", "host"}}
 	for _, p := range g.Partitions {
@@ -308,7 +321,7 @@ type jsonGroupOffset struct {
 }
 
 // groupObjects returns one row per group with all sections, for --json.
-func groupObjects(groups []*admin.Group) *cli.Table {
+func groupObjects(groups []*lag.Group) *cli.Table {
 	rows := &cli.Table{Columns: []string{"group", "type", "state", "protocol", "assignor",
 		"coordinator",
 		"host", "port", "epoch", "assignment epoch", "lag", "members", "offsets"}}
@@ -330,7 +343,7 @@ func groupObjects(groups []*admin.Group) *cli.Table {
 		}
 		rows.Add(g.Name, g.Type, g.State, g.Protocol, orNil(g.Assignor), g.Coordinator.NodeID,
 			g.Coordinator.Host, g.Coordinator.Port, cli.NonNegative(int64(g.Epoch)),
-			cli.NonNegative(int64(g.AssignmentEpoch)), cli.NonNegative(g.Lag()), members, offsets)
+			cli.NonNegative(int64(g.AssignmentEpoch)), cli.NonNegative(totalLag(g)), members, offsets)
 	}
 	return rows
 }

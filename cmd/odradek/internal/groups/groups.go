@@ -119,7 +119,7 @@ func describeExisting(ctx context.Context, client *kgo.Client, name string) (*ad
 	if err := admin.AwaitCoordinator(ctx, client, name); err != nil {
 		return nil, err
 	}
-	described, err := admin.DescribeGroups(ctx, client, []string{name})
+	described, err := admin.DescribeCommitted(ctx, client, []string{name})
 	if err != nil {
 		return nil, err
 	}

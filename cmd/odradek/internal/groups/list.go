@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
+	"odradek/internal/admin/lag"
 )
 
 // The group states and types, in Kafka's spelling.
@@ -24,7 +25,7 @@ var (
 
 func listCommand(k *connection.Connector) *cobra.Command {
 	var given admin.GroupFilter
-	var lag bool
+	var withLag bool
 	command := &cobra.Command{
 		Use:   "list [SUBSTRING] [flags]",
 		Short: "List groups, with their types and states",
@@ -48,7 +49,7 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 			"completing-rebalance, assigning, reconciling, dead")
 	flags.StringSliceVar(&given.Types, "type", nil,
 		"only groups of these `TYPES`: classic, consumer, share, streams")
-	flags.BoolVar(&lag, "lag", false, "also show members and lag")
+	flags.BoolVar(&withLag, "lag", false, "also show members and lag")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		filter, err := parseFilter(given)
 		if err != nil {
@@ -65,7 +66,7 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 			listed = slices.DeleteFunc(listed, func(g admin.ListedGroup) bool {
 				return !strings.Contains(g.Name, part)
 			})
-			if lag {
+			if withLag {
 				return printLags(ctx, k, client, listed, *asJSON)
 			}
 			rows := &cli.Table{
@@ -104,17 +105,22 @@ func printLags(
 	for _, g := range listed {
 		names = append(names, g.Name)
 	}
-	described, err := admin.DescribeGroups(ctx, client, names)
+	described, err := admin.DescribeCommitted(ctx, client, names)
 	if err != nil {
 		return err
 	}
-	for _, g := range listed {
-		var members, lag any
-		if d := described[g.Name]; d != nil && d.Err == nil {
-			members, lag = len(d.Members), cli.NonNegative(d.Lag())
+	var groups []*admin.Group
+	for _, name := range names {
+		groups = append(groups, described[name])
+	}
+	measured := lag.Await(ctx, client, groups...).Groups
+	for i, g := range listed {
+		var members, total any
+		if d := measured[i]; d.Err == nil {
+			members, total = len(d.Members), cli.NonNegative(totalLag(d))
 			warnUnknownEnds(k.Console, d)
 		}
-		rows.Add(g.Name, g.Type, g.Protocol, g.State, g.Coordinator, members, lag)
+		rows.Add(g.Name, g.Type, g.Protocol, g.State, g.Coordinator, members, total)
 	}
 	return k.Console.Print(rows, asJSON)
 }

@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
+	"odradek/internal/admin/lag"
 	"odradek/internal/base/units"
 )
 
@@ -127,6 +128,7 @@ func (o *resetOptions) run(command *cobra.Command) error {
 		if err != nil {
 			return change, err
 		}
+		lag.AddMarkers(ctx, client, resets)
 		change.Impact = safety.From(impact.OfReset("group "+o.group, resets))
 		change.Apply = impact.ObserveReset(ctx, client, o.group, resets).Then(
 			func(ctx context.Context) error { return o.commit(ctx, adm, resets) })
@@ -177,7 +179,7 @@ func (o *resetOptions) show(resets []admin.OffsetReset) error {
 			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
 		}
 		plan = append(plan, plannedOffset{r.Topic, r.Partition, r.Offset})
-		rows.Add(r.Topic, r.Partition, cli.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
+		rows.Add(r.Topic, r.Partition, cli.NonNegative(r.Committed), r.Offset, r.End, r.Lag(r.Offset))
 	}
 	if o.export != "-" {
 		if err := o.Console.Print(rows, *o.asJSON); err != nil {

@@ -23,7 +23,7 @@ func (o *resetOptions) resets(
 	}
 	var deleted []string
 	if o.selection.all {
-		request.Partitions, deleted, err = admin.ExistingPartitions(ctx, adm, group)
+		request.Partitions, deleted, err = admin.ExistingPartitions(ctx, adm, group, o.rule)
 	} else {
 		request.Partitions, err = selection.Expand(ctx, adm, append(selections, topicsOf(fromFile)...))
 	}

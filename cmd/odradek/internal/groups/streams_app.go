@@ -30,6 +30,7 @@ type streamsApp struct {
 	Manifest *manifest.Manifest
 	Recorded bool
 
+	client  *kgo.Client
 	admin   *kadm.Client
 	gateway *franz.Gateway
 	log     manifest.Log
@@ -60,8 +61,8 @@ func openStreamsApp(ctx context.Context, client *kgo.Client, id string) (*stream
 	if err != nil {
 		return nil, err
 	}
-	a := &streamsApp{ID: id, admin: kadm.NewClient(client), gateway: g, foreign: map[string]bool{},
-		log: manifest.Log{Gateway: g, Application: id, Writer: "admin"}}
+	a := &streamsApp{ID: id, client: client, admin: kadm.NewClient(client), gateway: g,
+		foreign: map[string]bool{}, log: manifest.Log{Gateway: g, Application: id, Writer: "admin"}}
 	if err := a.load(ctx); err != nil {
 		g.Close()
 		return nil, err

@@ -1,9 +1,12 @@
 package groups
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
+	"odradek/internal/admin"
+	"odradek/internal/admin/lag"
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
 )
@@ -21,7 +24,7 @@ type appPart struct {
 }
 
 // Parts describes the application's topics.
-func (a *streamsApp) Parts() (parts []appPart, err error) {
+func (a *streamsApp) Parts(ctx context.Context) (parts []appPart, err error) {
 	t := &a.Manifest.Topology
 	add := func(role string, topics ...string) {
 		for _, topic := range topics {
@@ -50,7 +53,7 @@ func (a *streamsApp) Parts() (parts []appPart, err error) {
 			return nil, err
 		}
 	}
-	if err := a.measureLags(parts); err != nil {
+	if err := a.measureLags(ctx, parts); err != nil {
 		return nil, err
 	}
 	return parts, nil
@@ -91,42 +94,38 @@ func (a *streamsApp) inspect(p *appPart) (err error) {
 	return nil
 }
 
-// measureLags lists the offsets of all topics at once, since a pattern can match thousands.
-func (a *streamsApp) measureLags(parts []appPart) error {
+// measureLags measures all topics at once, since a pattern can match thousands.
+func (a *streamsApp) measureLags(ctx context.Context, parts []appPart) error {
 	var read []*appPart
-	var partitions []gateway.TopicPartition
+	var positions []*admin.Group
 	for i, p := range parts {
 		if p.Role == "input" || p.Role == "match" || p.Role == "repartition" {
 			read = append(read, &parts[i])
-			partitions = append(partitions, a.topic(p.Topic).All()...)
+			positions = append(positions, a.positionsIn(&parts[i]))
 		}
 	}
-	starts, err := a.gateway.ListOffsets(gateway.LogStartOffset, partitions)
-	if err != nil {
-		return err
-	}
-	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, partitions)
-	if err != nil {
-		return err
-	}
-	for _, p := range read {
-		a.setLag(p, starts, ends)
-		starts = starts[p.Partitions:]
-		ends = ends[p.Partitions:]
+	for i, g := range lag.Await(ctx, a.client, positions...).Groups {
+		if err := g.Total().Err; err != nil {
+			return err
+		}
+		read[i].Lag = totalLag(g)
 	}
 	return nil
 }
 
-func (a *streamsApp) setLag(p *appPart, starts, ends []int64) {
+// positionsIn returns the application's positions in the topic of a part.
+func (a *streamsApp) positionsIn(p *appPart) *admin.Group {
 	t := a.topic(p.Topic)
-	p.Lag = 0
-	for i, partition := range t.All() {
+	g := &admin.Group{}
+	for _, partition := range t.All() {
 		position, known := a.Manifest.Start(partition, t.ID)
 		if j, found := slices.BinarySearchFunc(a.offsets, partition, gateway.Offset.Compare); found {
 			position = a.offsets[j].Offset
 		} else if !known && p.Problem == "" {
 			p.Problem = "committed offsets have expired or were deleted"
 		}
-		p.Lag += max(ends[i]-max(starts[i], position), 0)
+		g.Partitions = append(g.Partitions,
+			admin.GroupPartition{Topic: p.Topic, Partition: partition.Partition, Committed: position})
 	}
+	return g
 }

@@ -21,8 +21,7 @@ func streamsDescribeCommand(k *connection.Connector) *cobra.Command {
 and outputs, with their lag and their formats. The last column shows how a topic differs from what
 the application has recorded, for example because it was recreated.
 
-The lag counts offsets, which include transaction markers. For members and single partitions, use
-` + "`odradek groups describe`" + `.
+For members and the lag of single partitions, use ` + "`odradek groups describe`" + `.
 
 Piped output is tab-separated: role, name, topic, partitions, lag, format, problem.`,
 		Example: cli.Examples(
@@ -33,15 +32,15 @@ Piped output is tab-separated: role, name, topic, partitions, lag, format, probl
 	}
 	asJSON := cli.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, args []string) error {
-		return withApp(k, command, args[0], func(_ context.Context, app *streamsApp) error {
-			return describeApp(k.Console, app, *asJSON)
+		return withApp(k, command, args[0], func(ctx context.Context, app *streamsApp) error {
+			return describeApp(ctx, k.Console, app, *asJSON)
 		})
 	}
 	return command
 }
 
-func describeApp(c *cli.Console, app *streamsApp, asJSON bool) error {
-	parts, err := app.Parts()
+func describeApp(ctx context.Context, c *cli.Console, app *streamsApp, asJSON bool) error {
+	parts, err := app.Parts(ctx)
 	if err != nil {
 		return clierr.Wrap("describe application "+app.ID, err)
 	}

@@ -81,6 +81,9 @@ func (g *Group) selectProtocol() string {
 	return best
 }
 
+// SubscribedTopics returns the topics that the members are known to subscribe to.
+func (g *Group) SubscribedTopics() []string { return slices.Clone(g.subscribed) }
+
 // updateSubscribedTopics recomputes subscribed after the members or the protocol change.
 func (g *Group) updateSubscribedTopics(s *Step) {
 	g.subscribedBytes = 0

@@ -152,6 +152,14 @@ func (g *Group) State() GroupState {
 // of subscribed topics do not expire.
 func (g *Group) Subscribed(topic string) bool { return g.counts.names.Has(topic) }
 
+// SubscribedTopics returns the topics for which Subscribed is true.
+func (g *Group) SubscribedTopics() (names []string) {
+	for name := range g.counts.names.Entries() {
+		names = append(names, name)
+	}
+	return names
+}
+
 // staticMember returns the member with the instance ID, or nil.
 func (g *Group) staticMember(instance string) *member {
 	id, found := g.counts.instances[instance]

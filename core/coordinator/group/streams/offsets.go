@@ -2,6 +2,7 @@ package streams
 
 import (
 	"cmp"
+	"slices"
 
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/streams/internal/tasks"
@@ -68,4 +69,13 @@ func (g *Group) MayFetch(memberID *string, epoch kafka.MemberEpoch) kafka.ErrorC
 // neither expire nor can be deleted.
 func (g *Group) SubscribedTo(topic string) bool {
 	return !g.Empty() && g.topology != nil && len(g.topology.Readers[topic]) > 0
+}
+
+// SubscribedTopics returns the topics for which SubscribedTo is true.
+func (g *Group) SubscribedTopics() []string {
+	if g.topology == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(g.topology.Topics),
+		func(topic string) bool { return !g.SubscribedTo(topic) })
 }

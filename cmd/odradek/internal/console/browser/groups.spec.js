@@ -110,3 +110,34 @@ isolatedTest("redrives a dead letter", async ({ page, cluster }) => {
   await expect(page.locator("#lag")).toHaveText("2"); // the job and its transaction marker
   await expect(page.locator("#dead")).toHaveText("0");
 });
+
+test("withdraws a previewed reset when the form is edited", async ({ page, cluster }) => {
+  const topic = await createTopic(cluster);
+  const group = unique("billing");
+  await createGroup(cluster, group, topic);
+  const apply = page.getByRole("button", { name: "Apply these offsets" });
+  await page.goto(`/groups/${group}/reset?to=time&time=2100-01-01`);
+  await expect(page.getByText("Skips 3", { exact: true })).toBeVisible();
+  await page.getByLabel("First record at or after").fill("-1h");
+  await page.waitForResponse((response) => "x-live" in response.request().headers());
+  await expect(apply).toHaveCount(0);
+  await expect(page.getByText("Skips 3")).toHaveCount(0);
+  await page.getByRole("button", { name: "Preview" }).click();
+  await expect(page.getByText("Same offset")).toBeVisible();
+  await expect(apply).toBeEnabled();
+  await page.getByRole("radio", { name: "Latest" }).check();
+  await expect(apply).toHaveCount(0);
+});
+
+test("counts a partition without a committed offset", async ({ page, cluster }) => {
+  const topic = unique("orders");
+  const group = unique("billing");
+  await cluster.run(["topics", "create", topic, "--partitions", "2"]);
+  await createGroup(cluster, group, `${topic}:0`);
+  await cluster.run(["produce", topic, "--partition=1"], { input: "x\n".repeat(5) });
+  await page.goto(`/groups/${group}`);
+  await expect(page.locator("#lag")).toHaveText("5");
+  await expect(page.getByText("No offset yet")).toBeVisible();
+  await page.goto(`/groups/${group}/reset?to=latest`);
+  await expect(page.getByText("Skips 5", { exact: true })).toBeVisible();
+});
