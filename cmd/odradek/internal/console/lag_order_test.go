@@ -24,9 +24,11 @@ func TestLagOrderCoversAllPages(t *testing.T) {
 	for i := range web.PageSize {
 		middle = append(middle, fmt.Sprintf("app-m%02d", i))
 		f.commit(middle[i], 0, 9)
+		f.commit(middle[i], 1, 2)
 	}
 	f.commit("app-absent", 0, -1)
 	f.commit("app-worst", 0, 0)
+	f.commit("app-zero", 0, 10)
 	f.commit("app-zero", 1, 1) // only the transaction marker is left
 	f.await("/groups/app-zero", "Caught up")
 	for order, want := range map[string][]string{

@@ -6,14 +6,19 @@ isolatedTest("sorts groups and partitions by lag while it changes", async ({ pag
   /** @type {(partition: number, count: number) => Promise<string>} */
   const produce = (partition, count) =>
     cluster.run(["produce", topic, `--partition=${partition}`], { input: "x\n".repeat(count) });
-  /** @type {(suffix: string, from: string) => Promise<string>} */
-  const create = (suffix, from) =>
-    cluster.run(["groups", "reset-offsets", topic + suffix, "-t", from, "--to=0", "--execute"]);
+  /** @type {(suffix: string, input: string) => Promise<string>} */
+  const create = (suffix, input) =>
+    cluster.run(["groups", "reset-offsets", topic + suffix, "--from-file=-", "--execute"], {
+      input,
+    });
   await produce(0, 1);
   await produce(1, 5);
-  for (let i = 10; i < 60; i++) await create(`-${i}`, `${topic}:0`);
-  await create("-y", `${topic}:1`);
-  await create("-z", topic);
+  const quiet = unique("quiet");
+  await cluster.run(["topics", "create", quiet, "--partitions", "1"]);
+  await cluster.run(["produce", quiet], { input: "x\n".repeat(5) });
+  for (let i = 10; i < 60; i++) await create(`-${i}`, `${topic},1,5`);
+  await create("-y", `${quiet},0,0`);
+  await create("-z", `${topic},0,0`);
 
   await page.goto("/groups");
   await page.getByRole("link", { name: "Lag", exact: true }).click();
