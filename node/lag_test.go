@@ -72,13 +72,13 @@ func TestLagHasOneDefinition(t *testing.T) {
 		"tools":   measureLags(t, client),
 		"fetches": measureLags(t, connect(kgo.MaxVersions(withoutTags))),
 	} {
-		var got map[string]int64
-		for deadline := time.Now().Add(time.Minute); !maps.Equal(got, want); got = measure() {
-			if time.Now().After(deadline) { // markers are written after a transaction has ended
-				t.Fatalf("%s: got %v, want %v", source, got, want)
+		// Markers are written after a transaction has ended.
+		suite.Eventually(t, time.Minute, func() error {
+			if got := measure(); !maps.Equal(got, want) {
+				return fmt.Errorf("%s: got %v, want %v", source, got, want)
 			}
-			time.Sleep(10 * time.Millisecond)
-		}
+			return nil
+		})
 	}
 
 	group := lag.Describe(t.Context(), client, "g")[0]
