@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// If a majority of the voters start on empty directories, they begin a second metadata history
+// If a majority of the voters start on reformatted disks, they begin a second metadata history
 // under the same cluster ID, and Raft would mistake one history for an outdated copy of the other.
 // So a node probes a peer's history (probe.go):
 //   - on each new connection and before each pre-vote,

@@ -25,8 +25,7 @@ scaleDownGuard: true
 # How many of the first pods are also controllers: 1, 3 or 5. Fixed at installation.
 voters: 3
 # If empty, a new cluster chooses a random ID once all voters are running, and existing volumes keep
-# theirs. That is safer: with a given ID, voters that have lost their volumes can start an empty
-# cluster. Fixed at installation.
+# theirs. Fixed at installation.
 clusterId: ""
 clusterDomain: cluster.local
 

@@ -64,6 +64,7 @@ func (c untaggedConn) Send(chunks []env.Chunk) {
 
 func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.BrokerID) *members {
 	m := newMembers(t)
+	m.formats = !c.dynamic && len(voters) > 1
 	settings := server.Config{Cluster: voters, Joins: c.dynamic}
 	if c.snapshots {
 		settings.Settings.Flags = []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "300"}}
@@ -127,6 +128,9 @@ func (m *members) unmount(ids ...kafka.BrokerID) (remount func()) {
 	for _, id := range ids {
 		restores = append(restores, m.backUpDisk(m.node[id]))
 		m.wipe(id)
+		if m.formats {
+			cluster.FormatDisk(m.node[id])
+		}
 	}
 	return func() {
 		m.stop(ids...)

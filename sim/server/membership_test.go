@@ -20,10 +20,13 @@ type members struct {
 	*testing.T
 	*rig
 	node map[kafka.BrokerID]*server.Node
+	// formats makes unmount format the empty disks, so that a majority of static voters starts.
+	formats bool
 }
 
 func newMembers(t *testing.T) *members {
-	return &members{t, newRig(t, sim.Config{Seed: 1, Log: true}), map[kafka.BrokerID]*server.Node{}}
+	return &members{T: t, rig: newRig(t, sim.Config{Seed: 1, Log: true}),
+		node: map[kafka.BrokerID]*server.Node{}}
 }
 
 // eachQuorum runs a test on a static and a dynamic quorum of voters 1 to 3, with broker 4.

@@ -13,6 +13,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/testing/suite"
 	"odradek/sim/disk"
 	"odradek/sim/server"
@@ -327,8 +328,6 @@ func TestTheScrubRestoresNodeFiles(t *testing.T) {
 			}
 		}
 	}
-	corruptFile(n.Disk(), metadataSegment, "missing")
-	m.world.RunFor(3 * time.Second)
 	m.shutDown(1)
 	m.start(1)
 	if m.world.RunFor(3 * time.Second); !n.Up() || !n.Serves() {
@@ -381,18 +380,22 @@ func lastBatchAt(d *disk.Disk) int64 {
 	}
 }
 
-// Voters 1 and 3 start a second metadata history on empty disks while voter 2 has no usable log.
+// Voters 1 and 3 start a second metadata history on reformatted disks while voter 2 has no usable log.
 // Voter 2 must refuse to join that history.
 func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 	m := newMembers(t)
 	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.agree(3, 1, 2, 3)
+	clusterID := m.node[2].Quorum().ClusterID
 	m.shutDown(2)
 	m.stop(1, 3)
 	corruptFile(m.node[2].Disk(), metadataSegment, "flipped")
 	m.cluster.WaiveMetadataHistory()
-	m.wipe(1)
-	m.wipe(3)
+	for _, id := range nodeIDs(1, 3) {
+		m.wipe(id)
+		m.node[id].ClusterID = clusterID
+		cluster.FormatDisk(m.node[id])
+	}
 	m.start(1, 3)
 	m.agree(3, 1, 3)
 	for range 2 {

@@ -125,7 +125,7 @@ func TestStaticVotersChooseARandomClusterID(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{"random": true}
 	for seed, voters := range []int{3, 3, 5} {
-		id := newChartCluster(t, uint64(seed), voters, "random").awaitAllVoters()
+		id := newChartCluster(t, uint64(seed), voters, []string{"", "random"}[seed%2]).awaitAllVoters()
 		if seen[id] {
 			t.Errorf("%d voters have chosen the ID %s", voters, id)
 		}
@@ -150,6 +150,42 @@ func TestRandomClusterIDSurvivesACrashDuringFormation(t *testing.T) {
 			n.Start()
 		}
 		c.awaitAllVoters()
+	}
+}
+
+func TestNewClusterNeedsAllVoters(t *testing.T) {
+	t.Parallel()
+	for _, clusterID := range []string{"", "fixedByTheDeployment0A"} {
+		c := newChartCluster(t, 1, 3, clusterID)
+		id := c.form()
+		c.stopAll()
+		restore := []func(){c.backUpDisk(c.nodes[0]), c.backUpDisk(c.nodes[1])}
+		c.stopAll(1, 2)
+		c.start(1, 2)
+		c.world.RunFor(30 * time.Second)
+		c.expectUnformatted(1, 2)
+		if c.countLogged("all voters of a new cluster; node 3: ") == 0 {
+			t.Error("the log does not name the missing voter")
+		}
+		c.start(3)
+		c.expectUnformatted(1, 2)
+		c.stopAll()
+		for _, mount := range restore {
+			mount()
+		}
+		c.start(1, 2, 3, 4)
+		c.expectIntact(id)
+	}
+}
+
+func TestOneOfTwoVotersGetsANewDisk(t *testing.T) {
+	t.Parallel()
+	for _, replaced := range nodeIDs(1, 2) {
+		c := newChartCluster(t, 1, 2, "")
+		id := c.form()
+		c.stopAll(replaced)
+		c.start(1, 2, 3)
+		c.expectIntact(id)
 	}
 }
 

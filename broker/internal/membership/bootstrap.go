@@ -3,8 +3,6 @@ package membership
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 
@@ -27,13 +25,12 @@ import (
 func (m *Member) chooseCluster(t *task.Task, given string) (id string, state membership,
 	err error) {
 	c := m.Node.Cluster
-	random := given == randomClusterID
-	if random {
+	if given == randomClusterID {
 		given = ""
 	}
 	if c != nil && len(c.Voters) > 0 {
 		state = membership{origin: originConfigured, peers: m.otherIDs(voterIDs(m.listedVoters()))}
-		id, err = m.staticClusterID(t, given, random)
+		id, err = m.staticClusterID(t, given)
 		if m.joins != nil {
 			state.rejoin = string(m.joins.address)
 		}
@@ -52,36 +49,24 @@ func (m *Member) chooseCluster(t *task.Task, given string) (id string, state mem
 	return m.joins.id, state, nil
 }
 
-// staticClusterID returns the cluster ID for a node with a static voter list. Unless one is given,
-// a new cluster derives its ID from that list. It gets a random ID on request, or if its single
-// voter is also a broker.
-func (m *Member) staticClusterID(t *task.Task, given string, random bool) (string, error) {
+// staticClusterID returns the cluster ID for a node with a static voter list, or "" if the node
+// founds a cluster without a given ID.
+func (m *Member) staticClusterID(t *task.Task, given string) (string, error) {
 	c := m.Node.Cluster
+	// A node that is not a controller cannot start a second history, so it needs only the ID.
+	mustSurvey := c.Roles.Controller || given == "" || len(m.lost) > 0
 	switch {
-	case len(c.Voters) > 1 && (random || len(m.lost) > 0):
-		found, err := m.surveyVoters(t, randomClusterID)
+	case len(c.Voters) > 1 && mustSurvey:
+		found, err := m.surveyVoters(t, given)
 		return cmp.Or(given, found), err
-	case given != "":
+	case given != "" || c.Roles.Controller:
 		return given, nil
-	case len(c.Voters) == 1 && c.Roles.Controller && (c.Roles.Broker || random):
-		return "", nil
-	case len(c.Voters) == 1 && c.Roles.Broker:
-		found, err := m.findCluster(t, []string{c.Voters[0].Address()})
-		if err != nil {
-			return "", err
-		}
-		return found.id, nil
 	}
-	h := fnv.New128a()
-	for _, v := range c.Voters {
-		fmt.Fprintf(h, "%d@%s,", v.ID, v.Address())
+	found, err := m.findCluster(t, []string{c.Voters[0].Address()})
+	if err != nil {
+		return "", err
 	}
-	id := kafka.TopicID(h.Sum(nil))
-	id[0] &= 0x7f // avoid a leading dash
-	if len(c.Voters) == 1 && c.Roles.Controller {
-		return id.String(), nil
-	}
-	return m.surveyVoters(t, id.String())
+	return found.id, nil
 }
 
 // awaitFormerCluster checks whether an existing quorum still has this node as a voter, as it does

@@ -18,21 +18,17 @@ import (
 	"odradek/core/task"
 )
 
-// A node with an empty log directory normally derives the cluster ID from the static voter list. A
-// cluster that was formatted by kafka-storage or started with --cluster-id has a different ID, so
-// the node first polls the other voters. It assumes that the cluster is new only if a majority of
-// the voters have empty directories and no voter is known to have another ID.
-//
-// Sites with the same host names derive the same ID. With randomClusterID, the first listed voter
-// instead generates an ID once all voters have empty directories. Another node adopts an ID only
-// from a leader, or from a voter that has seen no election. Empty directories thus cannot start a
-// second cluster or history while one voter has its disk, even if that voter is down.
+// An empty log directory may be new, or the mount point of a missing disk. A node with a static
+// voter list therefore polls the voters before it formats one. The first listed voter founds a
+// cluster once all voters have empty directories. Another node joins only a leader, or a voter that
+// has seen no election. Empty directories thus cannot start a second cluster or history while one
+// voter has its disk, even if that voter is down.
 //
 // An empty node with --lost-voters follows the same rule, because it has nothing to recover from.
 // If the flag names it, it keeps its controller listener closed, so that the survivors can be
 // started with the same flag at the same time.
 
-// randomClusterID is given instead of a cluster ID to request a random one.
+// randomClusterID may be given instead of a cluster ID. It means the same as none.
 const randomClusterID = "random"
 
 // surveyBackoff is the delay between two requests to a voter.
@@ -46,23 +42,24 @@ var errOtherVoters = errors.New("its cluster has a different voter set; correct 
 // before authentication.
 type survey struct {
 	dial.SilentDoor
-	derived, found string
-	voters         []*surveyedVoter
-	changed        task.Signal
+	// given is the configured cluster ID, if any, and found the ID of the cluster to join.
+	given, found string
+	voters       []*surveyedVoter
+	changed      task.Signal
+	ended        bool
 }
 
 type surveyedVoter struct {
 	config.Voter
-	// polled is set after the first request to the voter. empty is set if the voter's log directory is
-	// empty. formatted is set while the voter has a cluster ID other than the derived one.
-	polled, empty, formatted bool
-	err                      error
+	// empty is set if the voter's log directory is empty.
+	empty bool
+	// err is the result of the last request.
+	err error
 }
 
-// surveyVoters returns the ID of the existing cluster. If the cluster is new, it returns derived,
-// the ID computed from the voter list, or "" if derived is randomClusterID.
-func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
-	s := &survey{derived: derived}
+// surveyVoters returns the ID of the existing cluster, or "" if this node is to found one.
+func (m *Member) surveyVoters(t *task.Task, given string) (string, error) {
+	s := &survey{given: given}
 	if m.Node.Cluster.Roles.Controller && !m.isDeclaredLost() {
 		listener, err := m.listenBeforeQuorum(s)
 		if err != nil {
@@ -72,27 +69,26 @@ func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
 	}
 	for _, voter := range m.Node.Cluster.Voters {
 		self := voter.ID == m.Node.NodeID
-		one := &surveyedVoter{Voter: voter, polled: self, empty: self}
+		one := &surveyedVoter{Voter: voter, empty: self}
 		if s.voters = append(s.voters, one); !self {
 			m.World.Loop.Spawn("request the cluster ID", func(t *task.Task) { m.pollVoter(t, s, one) })
 		}
 	}
-	defer func() { m.discoveryErr = nil }()
+	defer func() {
+		m.discoveryErr = nil
+		s.ended = true
+	}()
 	for warnAt := t.Now().Plus(discoveryWarnAfter); !m.Stopping; {
-		if s.found == "" && s.isNewCluster(m.Node.NodeID) {
-			s.found = derived
-			if derived == randomClusterID {
-				return "", nil
-			}
-		}
-		if s.found != "" {
-			m.World.Trace.Sometimes("membership: an empty node adopts the cluster ID", s.found != derived)
+		if s.found != "" || s.isNewCluster(m.Node.NodeID) {
+			m.World.Trace.Sometimes("membership: an empty node adopts the cluster ID", s.found != "")
 			return s.found, nil
 		}
 		if m.discoveryErr = s.waitingFor(); t.Now() >= warnAt {
 			warnAt = kafka.Never
-			m.World.Log.Warn("the log directory is empty and the cluster ID is unknown", "error",
-				m.discoveryErr, "remedy", s.remedy())
+			m.World.Log.Warn("the log directory is empty and the cluster is not running", "error",
+				m.discoveryErr, "remedy", "mount any missing disks and start all voters; if a "+
+					"majority of their disks is permanently lost, stop all voters and start them "+
+					"with --lost-voters")
 		}
 		// The timeout only lets the loop check m.Stopping.
 		_ = s.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID")
@@ -102,15 +98,12 @@ func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
 
 // pollVoter requests a voter's cluster ID until the survey has a result.
 func (m *Member) pollVoter(t *task.Task, s *survey, voter *surveyedVoter) {
-	p := m.dialer.NewControllerPeer(env.Address(voter.Address()), s.clientID(m.Node.NodeID))
+	p := m.dialer.NewControllerPeer(env.Address(voter.Address()), emptyClientID(m.Node.NodeID))
 	defer p.Close()
-	request := m.anyCluster
-	if s.derived == randomClusterID {
-		request = m.liveCluster
-	}
-	for ; s.found == "" && !m.Stopping; t.Sleep(surveyBackoff) {
-		found, err := request(t, s, voter, p)
-		if voter.polled, voter.err = true, err; err == nil && s.found == "" {
+	for ; !s.ended && !m.Stopping; t.Sleep(surveyBackoff) {
+		found, err := m.liveCluster(t, s, voter, p)
+		voter.err = err
+		if err == nil && !s.ended && s.found == "" {
 			s.found = found.id
 			if found.isRecovered() {
 				m.joins = found
@@ -120,47 +113,52 @@ func (m *Member) pollVoter(t *task.Task, s *survey, voter *surveyedVoter) {
 	}
 }
 
-// anyCluster returns a voter's cluster, whatever the state of its quorum.
-func (m *Member) anyCluster(t *task.Task, s *survey, voter *surveyedVoter, p *peer.Peer) (
-	*discoveredCluster, error) {
-	response, err := p.Ask(t, clusterIDProbe(s.derived), t.Now().Plus(discoveryTimeout))
-	if err != nil {
-		return nil, err
-	}
-	code := kafka.ErrorCode(response.(*kmsg.FetchResponse).ErrorCode)
-	if code == kafka.None {
-		return &discoveredCluster{id: s.derived}, nil
-	}
-	if code != kafka.ErrInconsistentClusterID {
-		return nil, code
-	}
-	voter.formatted = true
-	found, err := m.clusterAt(t, p.Address(), "cluster-id-check")
-	voter.formatted = !errors.Is(err, errOtherVoters)
-	return found, err
-}
-
-// liveCluster returns a voter's cluster if that voter leads, or has seen no election.
+// liveCluster returns a voter's cluster if an empty node may join it through that voter.
 func (m *Member) liveCluster(t *task.Task, s *survey, voter *surveyedVoter, p *peer.Peer) (
-	*discoveredCluster, error) {
-	found, err := m.clusterAt(t, p.Address(), s.clientID(m.Node.NodeID))
+	found *discoveredCluster, err error) {
+	found = &discoveredCluster{id: s.given}
+	if s.given == "" || len(m.lost) > 0 {
+		found, err = m.clusterAt(t, p.Address(), emptyClientID(m.Node.NodeID))
+		if err != nil {
+			return nil, err
+		}
+		voter.empty = false
+		if found.leaderEpoch > 0 {
+			return found, nil
+		}
+	}
+	answer, err := p.Ask(t, clusterIDProbe(found.id), t.Now().Plus(discoveryTimeout))
 	if err != nil {
 		return nil, err
 	}
 	voter.empty = false
-	if found.leaderEpoch > 0 {
-		return found, nil
+	response := answer.(*kmsg.FetchResponse)
+	if code := kafka.ErrorCode(response.ErrorCode); code != kafka.None {
+		return nil, fmt.Errorf("it rejects a request for cluster %s: %w", found.id, code)
 	}
-	response, err := p.Ask(t, clusterIDProbe(found.id), t.Now().Plus(discoveryTimeout))
-	if err != nil {
-		return nil, err
-	}
-	for _, topic := range response.(*kmsg.FetchResponse).Topics {
-		if len(topic.Partitions) == 1 && topic.Partitions[0].CurrentLeader.LeaderEpoch <= 0 {
+	for _, topic := range response.Topics {
+		if len(topic.Partitions) == 1 && m.mayJoin(voter.ID, topic.Partitions[0].CurrentLeader) {
 			return found, nil
 		}
 	}
 	return nil, errors.New("it has metadata, but is not the quorum's leader")
+}
+
+// mayJoin reports whether an empty node may join the cluster of a voter that names a leader. A
+// follower's word does not suffice for a listed leader, which may be an empty node by now.
+func (m *Member) mayJoin(voter kafka.BrokerID,
+	named kmsg.FetchResponseTopicPartitionCurrentLeader) bool {
+	leader, listed := kafka.BrokerID(named.LeaderID), voterIDs(m.listedVoters())
+	switch {
+	case named.LeaderEpoch <= 0:
+		return true // the cluster is being founded
+	case len(m.lost) > 0:
+		return false // only the leader tells whether the quorum was recovered
+	case len(listed) == 2:
+		return true // each voter has all committed metadata, and no leader is elected without both
+	}
+	// A quorum that has become dynamic can have a leader that is not listed.
+	return leader == voter || (leader >= 0 && !slices.Contains(listed, leader))
 }
 
 // clusterAt returns the cluster at an address, if it has the configured voters. A quorum that was
@@ -200,29 +198,16 @@ func clusterIDProbe(id string) kmsg.Request {
 	return q
 }
 
-// isNewCluster reports whether the node self may choose the cluster ID.
+// isNewCluster reports whether the node self may found the cluster.
 func (s *survey) isNewCluster(self kafka.BrokerID) bool {
-	empty := 0
-	for _, voter := range s.voters {
-		if voter.formatted || !voter.polled && !voter.empty {
-			return false
-		}
-		if voter.empty {
-			empty++
-		}
-	}
-	if s.derived == randomClusterID {
-		return empty == len(s.voters) && s.voters[0].ID == self
-	}
-	return empty > len(s.voters)/2
+	mayHaveData := func(voter *surveyedVoter) bool { return !voter.empty }
+	return s.voters[0].ID == self && !slices.ContainsFunc(s.voters, mayHaveData)
 }
 
 // waitingFor describes the latest failure of each voter.
 func (s *survey) waitingFor() error {
-	err := errors.New("waiting for a majority of the voters to form a quorum")
-	if s.derived == randomClusterID {
-		err = errors.New("waiting for the quorum's leader, or for all voters of a new cluster")
-	}
+	err := errors.New("the log directory is empty; waiting for the quorum's leader, or for all " +
+		"voters of a new cluster")
 	for _, voter := range s.voters {
 		if voter.err != nil && !voter.empty {
 			err = fmt.Errorf("%w; node %d: %w", err, voter.ID, voter.err)
@@ -231,23 +216,16 @@ func (s *survey) waitingFor() error {
 	return err
 }
 
-func (s *survey) remedy() string {
-	if s.derived == randomClusterID {
-		return "start the other voters; if a majority of their disks is permanently lost, stop all " +
-			"voters and start them with --lost-voters"
-	}
-	return "start the other voters, or set --cluster-id"
-}
-
-func (s *survey) clientID(id kafka.BrokerID) string {
-	return fmt.Sprintf("empty-%d-%s", id, s.derived)
+// emptyClientID is the client ID of a node's requests while its directory is empty.
+func emptyClientID(id kafka.BrokerID) string {
+	return fmt.Sprintf("empty-%d-%s", id, randomClusterID)
 }
 
 // Received implements env.Door.
 func (s *survey) Received(c env.Conn, frame *env.Frame) {
 	for _, voter := range s.voters {
-		if bytes.Contains(frame.Payload, []byte(s.clientID(voter.ID))) {
-			voter.empty, voter.formatted = true, false
+		if bytes.Contains(frame.Payload, []byte(emptyClientID(voter.ID))) {
+			voter.empty = true
 			s.changed.Broadcast()
 		}
 	}

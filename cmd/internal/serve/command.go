@@ -77,8 +77,7 @@ the --join address must accept them.`,
 	flags.StringVar(&file, "config", "", "read settings from a properties `FILE`")
 	flags.BoolVar(&all, "settings", false, "list every setting, then exit")
 	flags.StringVar(&o.clusterID, "cluster-id", "",
-		"cluster `ID` for a new log directory (default $CLUSTER_ID); with \"random\", new static "+
-			"voters wait for each other and choose one")
+		"cluster `ID` for a new log directory (default $CLUSTER_ID, or \"random\")")
 	flags.BoolVar(&o.container, "container", false,
 		"use the paths and readiness messages of Apache Kafka's container image")
 	flags.StringVar(&o.join, "join", "", "join the cluster of the node at `HOST:PORT`")
@@ -114,11 +113,6 @@ func Sources(c *cli.Console, file string, container bool) (config.Sources, error
 func (o *options) sources(c *cli.Console, file string) (config.Sources, error) {
 	if o.clusterID == "" {
 		o.clusterID = c.Getenv("CLUSTER_ID")
-	}
-	// The Helm chart uses this variable because its image may be release 0.5, which ignores it but
-	// would take CLUSTER_ID=random literally.
-	if o.clusterID == "" && c.Getenv("RANDOM_CLUSTER_ID") == "true" {
-		o.clusterID = "random"
 	}
 	variables, err := resolveSecrets(environment(c), containerSecrets)
 	if err != nil {

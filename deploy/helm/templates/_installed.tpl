@@ -10,7 +10,7 @@
 {{/*
 Rejects values that contradict the volumes. Kubernetes would reject such an upgrade only after Helm
 has changed the ConfigMap. It would accept a reinstallation, in which new voters with empty volumes
-can be a majority and serve an empty cluster.
+can be a majority that never starts.
 */}}
 {{- define "odradek.checkVolumes" -}}
 {{- $name := include "odradek.name" . -}}

@@ -106,6 +106,7 @@ spec:
             - name: CLUSTER_ID
               value: {{ quote . }}
             {{- else }}
+            {{- /* Only an image of release 0.6 needs this variable. */}}
             - name: RANDOM_CLUSTER_ID
               value: "true"
             {{- end }}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/broker"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 )
@@ -21,6 +22,8 @@ func TestSecondHistories(t *testing.T) {
 		c := newOrderCluster(testCase, clusterScenario{layout: staticVoters})
 		c.commands("wait, isolate 3, kill 1 2, wipe 1 2")
 		c.cluster.WaiveMetadataHistory()
+		cluster.FormatDisk(c.nodes[0])
+		cluster.FormatDisk(c.nodes[1])
 		c.commands("start 1 2")
 		c.await("the second cluster", func() bool { return c.nodes[0].Shards() != nil })
 		for range topics {

@@ -5,15 +5,17 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
 
 // BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks
-// one by one. If the empty nodes are a majority, they may bootstrap a second metadata log with the
-// same cluster ID. The nodes that kept their disks then encounter that log, either while running or
-// on restart. No committed data may be lost: the invariants are still checked on every node that
-// has its disk, and the final scan must find every acknowledged record.
+// one by one. In most static quorums, a script formats the mount points first. If the formatted
+// nodes are a majority, they may bootstrap a second metadata log with the same cluster ID. The
+// nodes that kept their disks then encounter that log, either while running or on restart. No
+// committed data may be lost: the invariants are still checked on every node that has its disk, and
+// the final scan must find every acknowledged record.
 func BootWithoutDisks(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "missing disks")
 	if r.AwaitQuorum(); r.World.Failure() != nil {
@@ -36,9 +38,13 @@ func BootWithoutDisks(r *harness.Run) {
 			n.TakeDown()
 		}
 	}
+	formats := !r.Shape.DynamicQuorum && !draw.OneIn(4)
 	for _, n := range missing {
 		n.Unmount()
 		n.ClusterID = real.ClusterID
+		if formats && n.IsController() && len(n.LogDirs) == 0 {
+			r.Maintain(func() { cluster.FormatDisk(n.Node) })
+		}
 	}
 	for _, n := range missing {
 		n.ComeBack()
