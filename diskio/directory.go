@@ -87,6 +87,9 @@ type Directory struct {
 	reclaimer *reclaimer
 	reserve   *spaceReserve
 	tracker   tracker
+	// absolutePath is where CheckFiles looks for files, whatever the working directory has become.
+	absolutePath    string
+	hasStableInodes bool
 	// device is the device number of the file system.
 	device uint64
 	// copiesOnWrite is set on Btrfs.
@@ -109,6 +112,10 @@ type Directory struct {
 // is already locked.
 func Open(path string, options Options) (*Directory, error) {
 	options.ShortReads = options.ShortReads || alwaysShortReads
+	absolutePath, err := absolute(path)
+	if err != nil {
+		return nil, fmt.Errorf("open log directory %s: %w", path, err)
+	}
 	created := missingPaths(path)
 	if err := mkdirAllDurable(path); err != nil {
 		return nil, fmt.Errorf("create log directory %s: %w", path, err)
@@ -128,8 +135,18 @@ func Open(path string, options Options) (*Directory, error) {
 		workers: newWorkers(), reclaimer: newReclaimer(), reserve: startReserve(root, options),
 		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
 		files: cmp.Or(options.OpenFiles, new(atomic.Int64)), created: created,
-		closers: newWorkers(), device: device,
+		closers: newWorkers(), device: device, absolutePath: absolutePath,
+		hasStableInodes: hasStableInodes(absolutePath, lock),
 	}, nil
+}
+
+// absolute is like filepath.Abs, but keeps "..", whose meaning depends on symbolic links.
+func absolute(path string) (string, error) {
+	if filepath.IsAbs(path) {
+		return path, nil
+	}
+	working, err := unix.Getwd()
+	return working + "/" + path, err
 }
 
 // missingPaths returns the files and directories that Open would create.

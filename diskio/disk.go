@@ -110,6 +110,7 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 		f.readsBlock = lacksNowait(fd)
 	}
 	f.size.Store(stat.Size)
+	f.hadHeader.Store(stat.Size == 0) // this handle writes it
 	f.holds.Store(1)
 	f.loaded.Store(flags&unix.O_CREAT == 0)
 	d.directory.setHeld(f, true)

@@ -37,6 +37,9 @@ type File struct {
 	// changing is set while a write, truncation or allocation holds the inode lock; see MayBlock. It
 	// is used only with Options.Guarded.
 	changing atomic.Bool
+	// checkedSize and hadHeader are the state of lostHeader.
+	checkedSize atomic.Int64
+	hadHeader   atomic.Bool
 	through
 	zeroing
 	sequence

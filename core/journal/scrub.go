@@ -20,7 +20,7 @@ import (
 // files. Those files are released in the background. pace is called with the size of each read; it
 // may wait, and ends the scrub by returning false.
 func (j *Journal) Scrub(t *task.Task, pace func(bytes int64) bool) (corrupt []string, err error) {
-	for _, f := range slices.Concat(j.used, []*journalFile{j.current}, j.ready) {
+	for _, f := range j.filesInUse() {
 		if j.failed != nil || j.closed {
 			break
 		}

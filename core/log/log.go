@@ -65,8 +65,10 @@ type Home struct {
 	verifyBuffer []byte
 	// readAheads counts the read-aheads in progress.
 	readAheads int
-	log        env.Log
-	rebuilt    RebuiltFiles
+	// watchedAt is when WatchSegments was last called.
+	watchedAt kafka.Instant
+	log       env.Log
+	rebuilt   RebuiltFiles
 }
 
 // limits are step sizes and thresholds, which the simulator varies.

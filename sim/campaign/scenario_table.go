@@ -85,6 +85,11 @@ func scenarioTable() []Scenario {
 		faults: kinds{fault.NetworkPartition, fault.NodeKill, fault.DiskBitRot},
 		play:   alone(scenarios.BootWithoutDisks),
 	}, {
+		Name: "removed-files", Summary: "A running node's files are removed, emptied or unmounted.",
+		also: replication, needs: func(s *shape.Shape) bool { return s.Workload != Disks },
+		faults: kinds{fault.DiskBitRot},
+		play:   alone(scenarios.RemoveOpenFiles),
+	}, {
 		Name: "failed-directory", Summary: "One of several disks fails, fills, hangs or is drained.",
 		workload: Disks,
 		faults:   kinds{fault.NodeTerminate},

@@ -118,6 +118,8 @@ type Disk struct {
 	intended map[*inode][]byte
 	// crashed holds the time of each crash.
 	crashed []kafka.Instant
+	// detached is set by SetDetached.
+	detached bool
 }
 
 // New creates an empty disk for a node.

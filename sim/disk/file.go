@@ -21,6 +21,8 @@ type file struct {
 	closed           bool
 	// holds counts the references to the file's descriptor: one for the open handle and one per pin.
 	holds int
+	// emptied is set if Disk.Empty has truncated the file while this handle was open.
+	emptied bool
 }
 
 var _ env.File = (*file)(nil)
@@ -257,6 +259,9 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	m, n := f.mount, f.node
 	assert.That(len(p)%env.BlockSize == 0 && position%env.BlockSize == 0,
 		"a write-through is block-aligned")
+	if end := int64(position) + int64(len(p)); f.emptied && end > n.size {
+		n.truncate(end) // the write extends the file, which the program takes to be longer
+	}
 	assert.That(int64(position)+int64(len(p)) <= n.size, "a write-through lies within the file")
 	place := &n.kind.places[WriteThrough]
 	if !m.begin(place) {

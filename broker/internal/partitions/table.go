@@ -96,6 +96,7 @@ func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	tbl.memory = map[kafka.TopicID]*topicMemory{}
 	store.Adopt = tbl.adopt
 	store.Owns = tbl.Owns
+	store.HostedLog = tbl.logAt
 	tbl.shards = shard.Register(ctx, tbl)
 	store.OnDirFailed(tbl.dirFailed)
 	tbl.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
@@ -139,6 +140,14 @@ func (tbl *Table) remove(id kafka.TopicPartition) {
 		o.list = slices.DeleteFunc(slices.Clone(o.list), isRetired)
 		o.added = slices.DeleteFunc(slices.Clone(o.added), isRetired)
 	}
+}
+
+// logAt implements storage.Store.HostedLog.
+func (tbl *Table) logAt(i int) *log.Log {
+	if all := tbl.All(); i < len(all) {
+		return all[i].Log
+	}
+	return nil
 }
 
 // All returns the shard's partitions in order. A caller that waits while iterating must check

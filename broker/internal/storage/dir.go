@@ -38,6 +38,7 @@ type Dir struct {
 	// changes counts the detached Changes of all shards.
 	changes    int
 	watch      journalWatch
+	files      fileWatch
 	strayCount strayCount
 	// run identifies the journals that this process writes. It is set on shard 0, as soon as startup
 	// may have created journal files.

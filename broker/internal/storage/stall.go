@@ -29,13 +29,14 @@ type journalWatch struct {
 	waited, idle int
 }
 
-// check samples the directory on this shard. If probeAfter > 0 and the journal has been idle for
-// that many checks, it appends an empty entry as a probe.
+// check samples the directory on this shard, and starts watchFiles. If probeAfter > 0 and the
+// journal has been idle for that many checks, it appends an empty entry as a probe.
 func (d *Dir) check(probeAfter int) (result sample) {
 	w, j := &d.watch, d.Journal
 	if j == nil || d.failed != nil {
 		return result
 	}
+	d.watchFiles()
 	result = sample{waited: w.waited, advanced: d.steps() != w.steps}
 	pending := j.Committed() < j.Appended() || errors.Is(j.Ready(0), journal.ErrCongested)
 	w.steps, w.waited, w.idle = d.steps(), w.waited+1, w.idle+1

@@ -49,6 +49,8 @@ type Store struct {
 	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
 	// Owns reports whether a partition belongs to this shard.
 	Owns func(kafka.TopicPartition) bool
+	// HostedLog returns the log of the shard's ith partition, or nil after the last one.
+	HostedLog func(i int) *log.Log
 	// edits are the uncommitted changes of the catalogue. sendEdits runs while there are any.
 	edits []edit
 

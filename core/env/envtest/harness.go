@@ -50,7 +50,7 @@ func Cases() []Case {
 	for _, group := range [][]Case{
 		nameCases(), directoryCases(), byteCases(), vectorCases(), truncateCases(),
 		durableCases(), throughCases(), residentCases(), cacheCases(), handleCases(),
-		NetworkCases(),
+		{watchCase()}, NetworkCases(),
 		loopCases(), worldCases(), shardCases(),
 	} {
 		all = append(all, group...)

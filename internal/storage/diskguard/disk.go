@@ -32,6 +32,17 @@ func (d *Disk) Hung() bool { return d.hung }
 // OutOfInodes implements env.InodeDisk.
 func (d *Disk) OutOfInodes() bool { return env.OutOfInodes(d.Disk) }
 
+// CheckFiles implements env.WatchingDisk. It finds nothing while the disk is hung, because the
+// files do not reflect the queued calls yet.
+func (d *Disk) CheckFiles(files []env.WatchedFile, done func(found []error)) {
+	inner, canWatch := d.Disk.(env.WatchingDisk)
+	if !canWatch || d.unavailable() != nil {
+		done(make([]error, len(files)))
+		return
+	}
+	inner.CheckFiles(files, done)
+}
+
 // Create implements env.Disk.
 func (d *Disk) Create(name string) (env.File, error) {
 	var inner env.File

@@ -15,9 +15,9 @@ import (
 )
 
 // Another process may delete, rename or replace the file of an open segment. Reads and appends
-// still succeed, but the open handle is then the only way to reach the data. The log's scrub and
-// Close check for such segments, and copy each from its handle to a new file with the original
-// name.
+// still succeed, but the open handle is then the only way to reach the data. The log's scrub,
+// RestoreOpenSegments and Close copy each such segment from its handle to a new file with the
+// original name.
 
 // restoreStepBytes is how much of a segment is copied at a time.
 const restoreStepBytes = 1 << 20

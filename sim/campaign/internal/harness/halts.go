@@ -23,12 +23,16 @@ type HaltCauses struct {
 	Misconfigured bool
 	// SecondHistory is set while nodes without their disks may run a second quorum.
 	SecondHistory bool
+	// FilesRemoved is set while the node runs without files that it needs.
+	FilesRemoved bool
 }
 
 // explainsHalt reports whether a client or a scenario has caused a halt.
 func (n *Node) explainsHalt(reason error) bool {
 	switch {
 	case n.HaltCauses.Misconfigured, n.logDirsJustify(reason), n.LostStatesAndCheckpoint(reason):
+		return true
+	case n.HaltCauses.FilesRemoved && errors.Is(reason, broker.ErrLogDirectory):
 		return true
 	case errors.Is(reason, broker.ErrMetadataHistory):
 		return n.HaltCauses.SecondHistory
@@ -59,8 +63,11 @@ func (n *Node) onHalt(reason error) {
 			n.Run.World.Trace().Directed.Record(fault.NodeTerminate, n.Name(), "by UnregisterBroker")
 		}, fault.NodeTerminate)
 	}
-	// These errors indicate a broker bug, because no fault removes or closes a running process's
-	// files.
+	if n.HaltCauses.FilesRemoved {
+		return
+	}
+	// These errors indicate a broker bug, because no other fault removes or closes a running
+	// process's files.
 	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
 		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
 			n.Fail("the broker exited although its disk is healthy: %v", reason)
