@@ -82,11 +82,14 @@ func (m *Monitor) Check() {
 // only on the monitor of shard 0.
 func (m *Monitor) NotReady() string {
 	s := m.shard
+	failed := slices.IndexFunc(s.store.All, func(d *storage.Dir) bool { return d.Failed() != nil })
 	switch stalled := slices.IndexFunc(s.store.All, (*storage.Dir).IsStalled); {
 	case s.stopRequested:
 		return "shutting down: " + s.shutdownStage()
 	case !s.ctx.Serving:
 		return "starting: " + s.StartupStage()
+	case failed >= 0:
+		return fmt.Sprintf("log directory %s has failed", s.store.All[failed].Path)
 	case stalled >= 0:
 		d := s.store.All[stalled]
 		return fmt.Sprintf("log directory %s is %v", d.Path, d.State())

@@ -380,8 +380,8 @@ func lastBatchAt(d *disk.Disk) int64 {
 	}
 }
 
-// Voters 1 and 3 start a second metadata history on reformatted disks while voter 2 has no usable log.
-// Voter 2 must refuse to join that history.
+// Voters 1 and 3 start a second metadata history on formatted disks while voter 2 has no usable
+// log. Voter 2 must refuse to join that history.
 func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 	m := newMembers(t)
 	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)

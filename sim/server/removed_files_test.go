@@ -116,6 +116,9 @@ func TestDirectoryWithoutItsFilesLeavesTheISR(t *testing.T) {
 			if !r.within(8*time.Second, hasLeft) || !r.node.Up() {
 				t.Fatalf("up: %v, partition: %+v", r.node.Up(), r.partition())
 			}
+			if reason := r.node.NotReady(); !strings.Contains(reason, "has failed") {
+				t.Errorf("the reason for not being ready is %q", reason)
+			}
 			r.expectOnline()
 		})
 	}
