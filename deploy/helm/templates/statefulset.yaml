@@ -105,10 +105,6 @@ spec:
             {{- with .Values.clusterId }}
             - name: CLUSTER_ID
               value: {{ quote . }}
-            {{- else }}
-            {{- /* Only an image of release 0.6 needs this variable. */}}
-            - name: RANDOM_CLUSTER_ID
-              value: "true"
             {{- end }}
             - name: ODRADEK_CONTROLLER_QUORUM_VOTERS
               value: {{ include "odradek.voters" . }}
