@@ -66,9 +66,12 @@ func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
 	expectWith(t, home, "profiles create p --connect-url "+url+" "+strings.Join(viewer, " "), `p`)
 	expectWith(t, home, view+" --profile p", `file-source`)
 
-	console := startCommand(t, append([]string{"console", "--listen", "127.0.0.1:0",
-		"--connect-url", url}, viewer...)...)
-	expectPage(t, console.awaitLog(t, `Console: (http://[\d.:]+)`)+"/connectors", "No connectors")
+	// The console lends its own credentials only on request.
+	for flag, want := range map[string]string{"true": "No connectors", "false": "Sign in"} {
+		console := startCommand(t, append([]string{"console", "--listen", "127.0.0.1:0",
+			"--allow-unauthenticated=" + flag, "--connect-url", url}, viewer...)...)
+		expectPage(t, console.awaitLog(t, `Console: (http://[\d.:]+)`)+"/connectors", want)
+	}
 }
 
 func expectPage(t *testing.T, url, want string) {

@@ -59,6 +59,10 @@ spec:
             {{- end }}
             - --read-only={{ $console.readOnly }}
             - --simulator=false
+            {{- if and $console.clientSecretName (not $console.service) }}
+            # Only a port-forward reaches the pod's loopback address.
+            - --allow-unauthenticated
+            {{- end }}
             {{- include "odradek.securityFlags" (list $console $secrets) | nindent 12 }}
             {{- if $usesRegistry }}
             - --registry-url={{ include "odradek.registryUrl" . }}

@@ -68,6 +68,9 @@ func (s *Security) HasCertificate() bool {
 	return s.TLS != nil && len(s.TLS.Client("").Certificates) > 0
 }
 
+// DropSASL discards the SASL credentials, and keeps the TLS settings.
+func (s *Security) DropSASL() { *s = Security{TLS: s.TLS, bootstrap: s.bootstrap} }
+
 func (f *securityFlags) wantsTLS() bool { return f.tls || f.ca+f.certificate+f.key != "" }
 
 func (f *securityFlags) wantsSASL() bool {

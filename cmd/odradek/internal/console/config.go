@@ -23,7 +23,9 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// FlagPrefix is prepended to the names of flags in messages.
 	FlagPrefix string
-	// AllowUnauthenticated permits a non-loopback address although users do not sign in.
+	// HasCertificate reports that connections to the brokers present a client certificate.
+	HasCertificate bool
+	// AllowUnauthenticated permits that, or a non-loopback address, although users do not sign in.
 	AllowUnauthenticated bool
 	// AllowPlainHTTP permits sign-in without TLS on a non-loopback address.
 	AllowPlainHTTP bool

@@ -80,6 +80,7 @@ func (s *Server) SetRegistry(config *web.RegistryConfig) { s.config.Registry = c
 func (s *Server) Exposure() access.Exposure {
 	return access.Exposure{
 		Loopback: s.listener.Addr().(*net.TCPAddr).IP.IsLoopback(), HTTPS: s.config.TLS != nil,
+		HasCertificate:       s.config.HasCertificate,
 		AllowUnauthenticated: s.config.AllowUnauthenticated, AllowPlainHTTP: s.config.AllowPlainHTTP,
 	}
 }

@@ -28,7 +28,8 @@ func ConsoleCommand(c *cli.Console) *cobra.Command {
 even if the cluster is down, and runs until Ctrl-C or SIGTERM.
 
 If the cluster requires SASL, users sign in with their own credentials, and its ACLs apply to each
-user. If you pass credentials or a client certificate instead, all visitors share that identity.
+user. With --allow-unauthenticated, all visitors share the command's own credentials or client
+certificate instead, if it has any. On loopback, those visitors are all users of the machine.
 
 On an address other than loopback, the console requires both sign-in and HTTPS, unless you pass
 --allow-unauthenticated or --allow-plain-http.
@@ -78,6 +79,10 @@ func runConsole(ctx context.Context, o *consoleOptions, k *connection.Connector)
 	if err != nil {
 		return err
 	}
+	if !o.config.AllowUnauthenticated { // even on loopback, other users could act with the credentials
+		k.Security.DropSASL()
+	}
+	o.config.HasCertificate = k.Security.HasCertificate()
 	k.DefaultWorker(&o.worker)
 	if err := o.findRegistry(ctx, k); err != nil {
 		return err
@@ -94,9 +99,6 @@ func runConsole(ctx context.Context, o *consoleOptions, k *connection.Connector)
 	k.LogTo(logger)
 	if err := server.Start(ctx, cluster, logger); err != nil {
 		return o.explain(err)
-	}
-	if cluster.SASL != nil {
-		logger.Warn("there is no sign-in: all visitors share the credentials of this command")
 	}
 	fmt.Fprintln(o.console.Out, "Console:", server.URL())
 	<-ctx.Done()

@@ -40,7 +40,7 @@ func (o *consoleOptions) register(flags *pflag.FlagSet) {
 		"believe X-Forwarded-For from these IP\n`ADDRESSES` or networks, which must set\n"+
 			"or append to it")
 	flags.BoolVar(&o.config.AllowUnauthenticated, p+"allow-unauthenticated", false,
-		"listen beyond loopback without sign-in")
+		"serve without sign-in beyond loopback, or with\nthe command's own credentials")
 	flags.BoolVar(&o.config.AllowPlainHTTP, p+"allow-plain-http", false,
 		"accept passwords beyond loopback without HTTPS,\nas behind a proxy that terminates TLS")
 	flags.BoolVar(&o.simulator, p+"simulator", false,
@@ -123,6 +123,9 @@ func (o *consoleOptions) explain(err error) error {
 	case errors.Is(err, access.ErrUnauthenticated):
 		return o.Explain(err, "listen on 127.0.0.1, let users sign in to a SASL listener, or pass --"+
 			o.Prefix+"allow-unauthenticated")
+	case errors.Is(err, access.ErrSharedCertificate):
+		return o.Explain(err, "let users sign in to a SASL listener, or pass --"+o.Prefix+
+			"allow-unauthenticated if you trust all users of this machine")
 	case errors.Is(err, access.ErrPlainHTTP):
 		return o.Explain(err, o.HTTPSHint())
 	}

@@ -54,6 +54,9 @@ func TestExposure(t *testing.T) {
 		{HTTPS: true}:                {ErrUnauthenticated, nil},
 		{AllowPlainHTTP: true}:       {ErrUnauthenticated, nil},
 		{AllowUnauthenticated: true}: {nil, ErrPlainHTTP},
+
+		{Loopback: true, HasCertificate: true}:                             {ErrSharedCertificate, nil},
+		{Loopback: true, HasCertificate: true, AllowUnauthenticated: true}: {nil, nil},
 	} {
 		for i, signIn := range []bool{false, true} {
 			if err := exposure.Check(signIn); !errors.Is(err, want[i]) {

@@ -6,6 +6,9 @@ import "errors"
 var (
 	// ErrUnauthenticated means that other machines could use the console without signing in.
 	ErrUnauthenticated = errors.New("the console would be open to the network without sign-in")
+	// ErrSharedCertificate means that local users could act with the console's client certificate.
+	ErrSharedCertificate = errors.New(
+		"every local user would have the permissions of the console's client certificate")
 	// ErrPlainHTTP means that users would send their passwords over the network unencrypted.
 	ErrPlainHTTP = errors.New("the console would receive passwords over the network without HTTPS")
 )
@@ -14,13 +17,17 @@ var (
 type Exposure struct {
 	// Loopback reports that the server is bound to a loopback address, and HTTPS that it uses TLS.
 	Loopback, HTTPS bool
-	// AllowUnauthenticated suppresses ErrUnauthenticated, and AllowPlainHTTP suppresses ErrPlainHTTP.
+	// HasCertificate reports that the console presents a client certificate to the brokers.
+	HasCertificate bool
+	// AllowPlainHTTP suppresses ErrPlainHTTP, and AllowUnauthenticated the other errors.
 	AllowUnauthenticated, AllowPlainHTTP bool
 }
 
 // Check returns an error if the console must not be served, given whether users sign in.
 func (e Exposure) Check(signIn bool) error {
 	switch {
+	case e.Loopback && e.HasCertificate && !signIn && !e.AllowUnauthenticated:
+		return ErrSharedCertificate
 	case e.Loopback:
 		return nil
 	case !signIn && !e.AllowUnauthenticated:
