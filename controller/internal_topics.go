@@ -72,14 +72,18 @@ func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 type setting struct{ name, value string }
 
 // internalTopic describes a coordinator's topic. The first client may trigger its creation before
-// all nodes have registered, so the static voters count as brokers too. Creation then fails, and
-// clients retry, until enough nodes have registered.
+// all nodes have registered. If this broker is a static voter, the others presumably are brokers
+// too, so creation fails, and clients retry, until they have registered.
 func (v View) internalTopic(name string, partitions int32,
 	settings ...setting) kmsg.CreateTopicsRequestTopic {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic = name
 	topic.NumPartitions = partitions
-	topic.ReplicationFactor = v.replicationFactor(factorSetting(name), v.Layers().StaticVoterCount())
+	expected := 1
+	if v.Layers().Roles().Controller {
+		expected = v.Layers().StaticVoterCount()
+	}
+	topic.ReplicationFactor = v.replicationFactor(factorSetting(name), expected)
 	if v.followsCluster(factorSetting(name)) {
 		healingconfig.MarkDerived(&topic)
 	}

@@ -86,3 +86,13 @@ func TestTheOffsetsTopicWaitsForTheVoters(t *testing.T) {
 		t.Errorf("where one replica is asked for: %s", code)
 	}
 }
+
+// Dedicated controllers say nothing about the number of brokers, which may stay below theirs.
+func TestTheOffsetsTopicDoesNotWaitForDedicatedControllers(t *testing.T) {
+	n := newNode(t, config.Entry{Name: "process.roles", Value: "broker"},
+		config.Entry{Name: config.Listeners, Value: "PLAINTEXT://d:9092"},
+		config.Entry{Name: config.QuorumVoters, Value: "11@a:9093,12@b:9093,13@c:9093"})
+	if _, code := n.createOffsetsTopic(); code != kafka.None {
+		t.Errorf("with one broker: %s", code)
+	}
+}

@@ -86,6 +86,10 @@ func (s *Shape) setHealerSettings() {
 	}
 	h := s.Healer
 	set(config.AutoCreateTopicsEnable, false)
+	// The checks expect every move to keep the replication factor.
+	set(config.OffsetsTopicReplicationFactor, 3)
+	set(config.TransactionTopicReplicas, 3)
+	set(config.ShareTopicReplicas, 3)
 	set("message.max.bytes", s.MessageBytesMax)
 	set(config.ReplicaLagTimeMs, 2000)
 	set(config.LogDirStallTimeoutMs, 1000)
