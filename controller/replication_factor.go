@@ -52,9 +52,9 @@ func (v View) ReplicasMin(topic *image.Topic) int {
 	}
 	factor := int(v.replicationFactor(factorSetting(topic.Name), 1))
 	factor = min(factor, healingconfig.DefaultReplicasMax, v.Image.BrokerCount())
-	// The coordinators' topics can require two replicas by default. With exactly two, the restart of
-	// either broker would stop the coordinators, so they wait for the third.
-	if factor == 2 && IsInternal(topic.Name) && v.MinISR(topic.Name).For(factor) == factor {
+	// If a write would need both of two replicas, the restart of either broker would stop the topic.
+	// It then waits for the third.
+	if factor == 2 && v.MinISR(topic.Name).For(factor) == factor {
 		return 0
 	}
 	return factor
@@ -79,8 +79,8 @@ func (v View) AdoptFactors() (records []record.Record) {
 	return records
 }
 
-// seemsDefault reports whether a topic holds state, or could not have had more replicas when it was
-// created. Any other may have few replicas on purpose.
+// seemsDefault reports whether a topic holds state, or probably could not have had more replicas at
+// its creation. Any other may have few replicas on purpose.
 func (v View) seemsDefault(topic *image.Topic) bool {
 	kind, _ := v.Image.Config(image.TopicResource(topic.Name)).Get(statetopic.Setting)
 	if statetopic.Of(topic.Name, kind) != "" {
@@ -97,5 +97,19 @@ func (v View) seemsDefault(topic *image.Topic) bool {
 			return false
 		}
 	}
-	return topic.PartitionCount() > 1
+	return topic.PartitionCount() > 1 || v.areFounders(first.Replicas)
+}
+
+// areFounders reports whether the cluster can have started with just these brokers. Nodes that join
+// normally get higher IDs, and then receive the new partitions, because they have fewer.
+func (v View) areFounders(ids []kafka.BrokerID) bool {
+	if v.Layers().StaticVoterCount() >= healingconfig.DefaultReplicasMax {
+		return false
+	}
+	for b := range v.Image.Brokers() {
+		if b.ID < slices.Max(ids) && !slices.Contains(ids, b.ID) {
+			return false
+		}
+	}
+	return true
 }

@@ -69,9 +69,7 @@ func (b *broker) awaitsAdditions() bool {
 
 // countGrowing returns the number of partitions that gain a replica now or with the next plan.
 func (h *Healer) countGrowing() (count int) {
-	isBlocked := h.plan != nil && slices.ContainsFunc(h.plan.blocked,
-		func(b *blocked) bool { return b.goal == placement.ForReplication })
-	if !h.executes() || h.isPaused() || isBlocked {
+	if !h.executes() || h.isPaused() || h.isStuck() {
 		return 0
 	}
 	for topic := range h.Image.Topics() {
@@ -87,6 +85,15 @@ func (h *Healer) countGrowing() (count int) {
 		}
 	}
 	return count
+}
+
+// isStuck reports whether replicas are missing, but obstacles leave nothing to move.
+func (h *Healer) isStuck() bool {
+	if h.plan == nil || len(h.plan.replacements)+len(h.moves) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(h.plan.blocked,
+		func(b *blocked) bool { return b.goal == placement.ForReplication })
 }
 
 func (s *state) canGrow(id kafka.TopicPartition, p *image.Partition) bool {

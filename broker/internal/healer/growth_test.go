@@ -144,7 +144,8 @@ func TestAdoptionOfUnrecordedFactors(t *testing.T) {
 	}{
 		"single node":        {"a", []ids{{1}}, ledger.Default},
 		"two nodes":          {"ab", []ids{{1, 2}}, ledger.Default},
-		"one of two nodes":   {"ab", []ids{{1}}, ledger.Chosen},
+		"on the first node":  {"abc", []ids{{1}}, ledger.Default},
+		"on a later node":    {"abc", []ids{{2}}, ledger.Chosen},
 		"before others came": {"abc", []ids{{1}, {1}}, ledger.Default},
 		"spread":             {"abc", []ids{{1, 2}, {2, 3}}, ledger.Chosen},
 		"three replicas":     {"abc", []ids{{1, 2, 3}}, ledger.Unrecorded},
