@@ -130,10 +130,7 @@ func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
 		if len(plan.Reduced) > 0 {
 			break // the user has not seen these
 		}
-		r.sizes = layout.Sizes
-		fmt.Fprintf(r.Console.Err, "the cluster has changed; planned again for %s: %s\n",
-			partitions(len(plan.Moves)), abbreviate(plan.Moves))
-		r.showRisks(plan)
+		r.announceReplan(layout, plan)
 	}
 	return failureOf(plan.Moves, "the cluster has changed, and the node still hosts %s", rerunHint)
 }

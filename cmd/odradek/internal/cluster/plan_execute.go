@@ -45,12 +45,42 @@ func (r *reassignment) run(ctx context.Context, plan *rebalance.Plan,
 	if r.goal.Drained != kafka.NoBroker {
 		return r.drain(ctx, plan, limits)
 	}
-	outdated, err := r.execute(ctx, plan.Moves)
-	if err != nil {
-		return err
+	return r.balance(ctx, plan, limits)
+}
+
+// balance executes a plan, and plans again if others have changed its partitions. Self-healing does
+// that right after a broker has joined.
+func (r *reassignment) balance(ctx context.Context, plan *rebalance.Plan,
+	limits rebalance.Limits) error {
+	for replans := 0; ; replans++ {
+		outdated, err := r.execute(ctx, plan.Moves)
+		if err != nil {
+			return err
+		}
+		result := errors.Join(incomplete(plan),
+			failureOf(outdated, "the cluster has changed, so %s did not move as planned", rerunHint))
+		if len(outdated) == 0 || replans == replansMax {
+			return result
+		}
+		layout, err := r.cluster.ReadLayout(ctx, r.goal.Drained)
+		if err != nil {
+			return err
+		}
+		layout.Limits = limits
+		if plan, err = layout.Plan(r.goal); err != nil || len(plan.Reduced) > 0 {
+			return result // the user has not agreed to fewer replicas
+		}
+		r.announceReplan(layout, plan)
 	}
-	return errors.Join(incomplete(plan),
-		failureOf(outdated, "the cluster has changed, so %s did not move as planned", rerunHint))
+}
+
+func (r *reassignment) announceReplan(layout *rebalance.Layout, plan *rebalance.Plan) {
+	r.sizes = layout.Sizes
+	if len(plan.Moves) > 0 {
+		fmt.Fprintf(r.Console.Err, "the cluster has changed; planned again for %s: %s\n",
+			partitions(len(plan.Moves)), abbreviate(plan.Moves))
+		r.showRisks(plan)
+	}
 }
 
 // execute runs moves to their end, and returns those that need a new plan.
