@@ -109,9 +109,6 @@ func (e *EmbeddedRegistry) StartForNode(node config.Node, layers config.Layers,
 	seeds, dial := e.node.Connect(own)
 	store := e.options.storeAt(seeds, dial, identity, logger)
 	store.Origin = sync.OnceValue(func() state.Origin { return originOf(node.LogDir) })
-	if node.Cluster != nil && node.Cluster.Roles.Controller {
-		expectBrokers(&store, layers.StaticVoterCount())
-	}
 	return e.options.explain(e.server.Start(store, brokers))
 }
 
@@ -139,16 +136,7 @@ func (e *EmbeddedRegistry) StartPlaintext(seeds []string, dir string, logger *sl
 	}
 	store := e.options.storeAt(seeds, nil, nil, logger)
 	store.Origin = sync.OnceValue(func() state.Origin { return originOf(dir) })
-	expectBrokers(&store, len(seeds))
 	return e.options.explain(e.server.Start(store, nil))
-}
-
-// expectBrokers sets the default replication factor for a cluster that is still starting, in which
-// the registry would count too few brokers.
-func expectBrokers(store *registry.Config, count int) {
-	if store.ReplicationFactor == 0 && count > 1 {
-		store.ReplicationFactor = int16(min(count, 3))
-	}
 }
 
 // Close stops the registry. It may be called repeatedly and concurrently.

@@ -40,8 +40,7 @@ func newRegistryOptions(flags *pflag.FlagSet, addressFlag, p string) *registryOp
 		"compatibility `LEVEL` unless the API has set one")
 	flags.StringVar(&o.store.Topic, p+"topic", registry.DefaultTopic, "store the schemas in `TOPIC`")
 	flags.Int16Var(&o.store.ReplicationFactor, p+"replication-factor", 0,
-		"create the topic with `N` replicas\n(default 3, or the number of brokers);\n"+
-			"set it if the registry can start before the third broker")
+		"create the topic with `N` replicas\n(default the number of brokers, up to 3)")
 	flags.StringVar(&o.store.Group, p+"previous-group", instance.DefaultGroup,
 		"reject changes while `GROUP`, that of a Confluent\nor Karapace registry, has members")
 	flags.Int32Var(&o.store.IDMin, p+"min-id", 0,
