@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,10 +68,16 @@ func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
 	expectWith(t, home, view+" --profile p", `file-source`)
 
 	// The console lends its own credentials only on request.
-	for flag, want := range map[string]string{"true": "No connectors", "false": "Sign in"} {
-		console := startCommand(t, append([]string{"console", "--listen", "127.0.0.1:0",
-			"--allow-unauthenticated=" + flag, "--connect-url", url}, viewer...)...)
-		expectPage(t, console.awaitLog(t, `Console: (http://[\d.:]+)`)+"/connectors", want)
+	pageOf := func(flags ...string) string {
+		args := []string{"console", "--listen", "127.0.0.1:0", "--connect-url", url}
+		console := startCommand(t, slices.Concat(args, viewer, flags)...)
+		return console.awaitLog(t, `Console: (http://[\d.:]+)`) + "/connectors"
+	}
+	expectPage(t, pageOf("--allow-unauthenticated"), "No connectors")
+	response := suite.Must(http.Get(pageOf()))
+	response.Body.Close()
+	if response.StatusCode != http.StatusUnauthorized {
+		t.Errorf("a visitor who has not signed in gets status %d", response.StatusCode)
 	}
 }
 

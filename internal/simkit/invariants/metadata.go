@@ -174,8 +174,8 @@ func (c *Checker) checkMembership(n *server.Node, before, img *image.Image) {
 }
 
 // checkCoordinatorTopics checks the replication factor of the coordinator topics created between
-// two images. These topics never gain replicas, so the controller must not create them on only the
-// brokers that registered first.
+// two images. If more brokers are certain to come, the controller must not create them on only
+// those that registered first.
 func (c *Checker) checkCoordinatorTopics(n *server.Node, before, now *image.Image) {
 	want := c.config.CoordinatorReplicas
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,

@@ -67,24 +67,29 @@ func (s *site) transact(client *kgo.Client, outcome kgo.TransactionEndTry, text 
 	suite.NoError(s, client.BeginTransaction())
 }
 
+// startWithDefaultStore starts a node with the store that 0.6 had by default.
 func startWithDefaultStore(t *testing.T) *site {
 	s := start(t, "", nodetest.Setting(config.RemoteStorageURL, ""))
-	s.store = s.Dir(1) + "-remote"
+	s.gainDefaultStore()
 	return s
+}
+
+// gainDefaultStore restarts the node with a default store that is not empty.
+func (s *site) gainDefaultStore() {
+	s.Stop()
+	s.store = s.Dir(1) + "-remote"
+	suite.NoError(s, os.MkdirAll(s.store, 0o700))
+	suite.NoError(s, suite.Must(os.CreateTemp(s.store, "object")).Close())
+	s.Restart()
 }
 
 // startBeforeStore starts a node that had no store when it assigned its first producer ID. All such
 // nodes assign the same IDs.
 func startBeforeStore(t *testing.T) *site {
-	s := startWithDefaultStore(t)
-	s.Stop()
-	suite.NoError(s, os.WriteFile(s.store, nil, 0o600))
-	s.Restart()
+	s := start(t, "", nodetest.Setting(config.RemoteStorageURL, ""))
 	_, _, err := s.connect().ProducerID(t.Context())
 	suite.NoError(s, err)
-	s.Stop()
-	suite.NoError(s, os.Remove(s.store))
-	s.Restart()
+	s.gainDefaultStore()
 	return s
 }
 

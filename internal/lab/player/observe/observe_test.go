@@ -296,7 +296,8 @@ func TestEqualChangesShareALine(t *testing.T) {
 func TestWipedQuorumStartsANewCluster(t *testing.T) {
 	s := start(t, "nodes 2 controllers=3", "topic t partitions=20", "wipe controllers for 1s",
 		"wait controller != none", "wipe 1 for 1s", "wait 10s")
-	s.told("is elected controller in quorum epoch", "broker-2 exits")
+	s.told("is elected controller in quorum epoch")
+	s.do("expect status broker-2 == up") // it keeps its data, because the cluster ID is new
 	s.equal(len(s.State().Partitions), 20)
 	s.do("wipe 2 for 1s", "wait healthy", "topic u")
 	s.equal(len(s.State().Partitions), 1)

@@ -64,7 +64,12 @@ func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluste
 }
 
 func coordinatorReplicas(s *shape.Shape) int {
-	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
+	for id := 1; id <= s.Nodes; id++ {
+		if !slices.Contains(s.Roles.Voters, kafka.BrokerID(id)) {
+			return 0 // this broker cannot tell whether the voters are brokers
+		}
+	}
+	if s.DynamicQuorum || s.RandomSettings || len(s.Roles.Voters) < 3 {
 		return 0 // the final cluster size is unknown, or a setting may ask for fewer replicas
 	}
 	return min(3, s.Nodes)
