@@ -13,7 +13,6 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema/registry"
 	"odradek/internal/schema/registry/state"
 	"odradek/internal/security/saslcheck"
 )
