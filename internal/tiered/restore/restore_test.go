@@ -348,7 +348,7 @@ func TestRejectedBeforeTheFirstWrite(t *testing.T) {
 	plan, err := s.plan(restore.Options{Topics: []string{"events"}, SkipOffsets: true,
 		Configs: map[string]string{"retention.ms": "1"}})
 	suite.NoError(s, err)
-	s.expectText(plan.Warnings, "will be deleted from the store")
+	s.expectText(plan.Objections, "will be deleted from the store")
 
 	s.clockError = -48 * time.Hour
 	for retentionMs, want := range map[string]int{"1": 1, "86400000": 0, "-1": 0} {
@@ -397,12 +397,38 @@ func TestExpiredRecordsRequireARetention(t *testing.T) {
 	}
 	none := objections(nil)
 	s.clockError = 2 * time.Hour
-	s.expectText(objections(nil), "choose a retention with -c retention.ms=VALUE")
+	s.expectText(objections(nil), "--force keeps each topic's own", "applies to every restored topic")
 	for _, chosen := range []string{"-1", "3600000"} {
 		none = append(none, objections(map[string]string{"retention.ms": chosen})...)
 	}
 	if len(none) > 0 {
 		t.Errorf("got %q", none)
+	}
+}
+
+func TestChosenRetentionMustNotShortenAnotherTopics(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("brief", 1, "retention.ms=3600000")
+	old.createTiered("forever", 1, "retention.ms=-1")
+	old.createTiered("week", 1)
+	topics := []string{"brief", "forever", "week"}
+	for _, topic := range topics {
+		old.produce(old.client, topic, 0, "a")
+	}
+	old.awaitUploads(topics...)
+	old.Kill()
+	s := start(t, old.store)
+	s.clockError = 2 * time.Hour
+	for chosen, want := range map[string][]string{
+		"3600000": {"topic forever", "topic week"}, "86400000": nil,
+	} {
+		plan, err := s.plan(restore.Options{Topics: topics,
+			Configs: map[string]string{"retention.ms": chosen}})
+		suite.NoError(s, err)
+		if s.expectText(plan.Objections, want...); len(plan.Objections) != len(want) {
+			t.Errorf("retention.ms=%s: got %q", chosen, plan.Objections)
+		}
 	}
 }
 

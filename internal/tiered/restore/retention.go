@@ -92,20 +92,42 @@ func (p *Plan) checkCleanup(topic *Topic, effective map[string]string,
 	if err == nil && limit >= 0 && slices.ContainsFunc(manifests, func(m *remote.Manifest) bool {
 		return m.Total().Bytes-m.Entries[0].Bytes >= limit
 	}) {
-		p.reportExpiry(retentionBytes, fmt.Sprintf("topic %s exceeds its %s of %v, so its oldest "+
-			"records will be deleted from the store", topic.Name, retentionBytes, units.ByteSize(limit)))
+		text := fmt.Sprintf("topic %s exceeds its %s of %v, so its oldest records will be deleted "+
+			"from the store", topic.Name, retentionBytes, units.ByteSize(limit))
+		p.reportExpiry(topic, retentionBytes, limit, text)
 	}
 }
 
-// reportExpiry objects to a retention setting that would delete restored records, of which the
-// store has the only copy. It merely warns if the user has chosen the value for this restore, and
-// in a rehearsal, which deletes nothing from the original store.
-func (p *Plan) reportExpiry(setting, text string) {
-	if _, chosen := p.options.Configs[setting]; chosen || p.announced.Rehearsal {
-		p.warnf("%s; to keep them, pass -c %s=-1", text, setting)
-		return
+// reportExpiry objects to a retention limit that would delete restored records, of which the store
+// has the only copy. It merely warns if the user has chosen a limit that is no lower than the
+// topic's own, and in a rehearsal, which deletes nothing from the original store.
+func (p *Plan) reportExpiry(topic *Topic, setting string, limit int64, text string) {
+	_, chosen := p.overrides(topic)[setting]
+	own := topic.ownRetention(setting)
+	keep := fmt.Sprintf("-c %s=-1, which applies to every restored topic", setting)
+	switch {
+	case p.announced.Rehearsal, chosen && own >= 0 && own <= limit:
+		p.warnf("%s; to keep them, pass %s", text, keep)
+	case chosen:
+		p.objectf("%s; -c applies to every restored topic, and this one may have had a higher %s: "+
+			"omit -c to keep each topic's own, or raise the value", text, setting)
+	default:
+		p.objectf("%s; --force keeps each topic's own retention and loses them. To keep them, pass %s",
+			text, keep)
 	}
-	p.objectf("%s; choose a retention with -c %s=VALUE, where -1 keeps them", text, setting)
+}
+
+// ownRetention returns the limit that a topic had in its cluster, or -1 if it had none or the store
+// does not record it.
+func (topic *Topic) ownRetention(setting string) int64 {
+	stored := &topic.directory.Topic
+	if limit, err := strconv.ParseInt(stored.Configs[setting], 10, 64); err == nil {
+		return limit
+	}
+	if limit, found := stored.Retention[setting]; found {
+		return limit
+	}
+	return -1
 }
 
 // compareClocks sets aheadMs. A new cluster has no recorded time, and trusts a wrong clock.
@@ -154,5 +176,5 @@ func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int6
 	text := fmt.Sprintf("topic %s has records from %v, but its %s is %d, so those before %v will be "+
 		"deleted from the store", topic.Name, units.Timestamp(oldest), retentionMs, limitMs,
 		units.Timestamp(now-kafka.Timestamp(limitMs)))
-	p.reportExpiry(retentionMs, text)
+	p.reportExpiry(topic, retentionMs, limitMs, text)
 }

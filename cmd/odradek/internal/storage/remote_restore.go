@@ -33,8 +33,9 @@ A restored topic is tiered, even if that had been disabled. The leaders of a com
 download it in full before they serve. Committed offsets are lowered to the restored end. A queue
 keeps its acknowledgements and delivery counts as of the last upload.
 
-If a topic's retention would delete restored records at once, nothing is restored. Choose a
-retention with -c, or pass --force to keep each topic's own and lose those records.
+If a topic's retention would delete restored records at once, nothing is restored. Pass --force to
+keep each topic's own retention and lose those records, or -c retention.ms=-1 to keep them. -c
+applies to every restored topic, so a value below a topic's own needs --force if it deletes records.
 
 --all restores every tiered topic that was live, the state of schema registries, connectors and
 stream applications, and the metadata backup: configs, ACLs, quotas, untiered topics (empty), and
