@@ -30,9 +30,10 @@ On a terminal, the command waits for new records until Ctrl-C. If stdout is a pi
 at the end offsets seen at startup. --follow and --until-end override this. Values are printed
 unmodified. Records are ordered within a partition; partitions are interleaved.
 
-Only committed records are printed, unless you pass --isolation-level read_uncommitted. If an open
-transaction withholds other records, the command waits up to --timeout for it, and then fails. With
---group or --committed, it ends before that transaction instead.
+Only committed records are printed, unless you pass --isolation-level read_uncommitted. A
+transaction that is open at startup is omitted, unless the command follows. If it withholds other
+records, the command waits up to --timeout for it, and then fails. With --group or --committed, it
+ends before that transaction instead.
 
 If a partition is unavailable, or its leader cannot confirm the end offset, the command warns and
 prints what is readable. It then exits with status 1, unless it follows or has reached --max.

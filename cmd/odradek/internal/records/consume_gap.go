@@ -52,7 +52,7 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 	wanted := rawfetch.Partition{Topic: r.topic, TopicID: p.topicID, Index: p.partition,
 		Offset: p.next, BytesMax: consumerPartitionBytesMax}
 	for wanted.Offset < p.end {
-		result, err := r.fetchFrom(ctx, p.leader, wanted)
+		result, err := r.fetchFrom(ctx, r.client.Broker(int(p.leader)), r.fetchOptions(), wanted)
 		if errors.Is(err, kerr.ThrottlingQuotaExceeded) {
 			return false, nil
 		}
@@ -103,7 +103,7 @@ func (r *reader) decodeAt(ctx context.Context, p *partitionRange, offset int64) 
 	}
 	wanted := rawfetch.Partition{Topic: r.topic, TopicID: p.topicID, Index: p.partition,
 		Offset: offset, BytesMax: 1}
-	result, err := r.fetchFrom(ctx, leader, wanted)
+	result, err := r.fetchFrom(ctx, r.client.Broker(int(leader)), r.fetchOptions(), wanted)
 	if err != nil {
 		return err
 	}
@@ -125,13 +125,12 @@ func (r *reader) batchError(partition int32, bad rawfetch.BatchError) error {
 }
 
 // fetchFrom fetches raw batches from a partition's leader.
-func (r *reader) fetchFrom(
-	ctx context.Context, leader int32, wanted rawfetch.Partition,
+func (o *consume) fetchFrom(
+	ctx context.Context, leader *kgo.Broker, options rawfetch.Options, wanted rawfetch.Partition,
 ) (*kmsg.FetchResponseTopicPartition, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	request := r.fetchOptions().Request(wanted)
-	response, err := r.client.Broker(int(leader)).RetriableRequest(ctx, request)
+	response, err := leader.RetriableRequest(ctx, options.Request(wanted))
 	if err != nil {
 		return nil, err
 	}

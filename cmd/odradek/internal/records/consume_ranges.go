@@ -39,9 +39,10 @@ func (o *consume) ranges(
 	query := admin.OffsetQuery{Client: client, Topics: metadata.Topics, Committed: o.committed,
 		Timeout: o.Timeout}
 	logs := query.Readable(ctx, o.topic, numbers)
+	var open map[int32]openTransactions
 	if o.awaitsCommits {
 		query.Committed = false // positions may lie after an open transaction
-		o.includeWithheld(ctx, query, logs)
+		open = o.includeWithheld(ctx, query, logs)
 	}
 	var byTime kadm.ListedOffsets
 	if from.Kind == selection.Time {
@@ -57,7 +58,7 @@ func (o *consume) ranges(
 			return nil, admin.PartitionError(o.topic, number, log.Err)
 		}
 		p := &partitionRange{topicID: topic.ID, partition: number, epoch: -1, marked: -1,
-			leader: topic.Partitions[number].Leader}
+			leader: topic.Partitions[number].Leader, omitted: open[number]}
 		if err := p.locate(from, log, byTime[o.topic][number]); err != nil {
 			return nil, &cli.Error{Message: fmt.Sprintf("%s partition %d: %v", o.topic, number, err),
 				Hint: "`odradek offsets " + o.topic + "` shows the valid offsets"}
@@ -65,50 +66,6 @@ func (o *consume) ranges(
 		out = append(out, p)
 	}
 	return out, ctx.Err()
-}
-
-// includeWithheld extends each log to its high watermark if an open transaction withholds records
-// that are committed already. Otherwise the last stable offset remains the end, so that a
-// transaction that commits meanwhile is not printed in part.
-func (o *consume) includeWithheld(
-	ctx context.Context, query admin.OffsetQuery, logs map[int32]admin.Readable,
-) {
-	topic := query.Topics[o.topic]
-	online := slices.DeleteFunc(slices.Collect(maps.Keys(logs)),
-		func(p int32) bool { return logs[p].Err != nil })
-	ends := query.List(ctx, admin.Assignment{{Topic: o.topic, Partitions: online}},
-		kafka.LatestTimestamp)
-	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
-	defer cancel()
-	for p, end := range ends[o.topic] {
-		log := logs[p]
-		peek := admin.Peek{Leader: topic.Partitions[p].Leader, Topic: o.topic, TopicID: topic.ID,
-			Partition: p, Offset: log.End, BytesMax: consumerPartitionBytesMax}
-		if !allOpen(ctx, query.Client, peek, end.Offset) {
-			log.End = end.Offset
-		}
-		log.Err = end.Err
-		logs[p] = log
-	}
-}
-
-// allOpen reports whether the offsets from peek.Offset to end are known to have only records of
-// open transactions: transactional records, and no marker.
-func allOpen(ctx context.Context, client *kgo.Client, peek admin.Peek, end int64) bool {
-	for peek.Offset < end {
-		peeked, err := peek.Fetch(ctx, client)
-		if err != nil || len(peeked.Records) == 0 {
-			return false
-		}
-		for _, record := range peeked.Records {
-			followsMarker := record.Offset > peek.Offset
-			if peek.Offset < end && (followsMarker || !record.Attrs.IsTransactional()) {
-				return false
-			}
-			peek.Offset++
-		}
-	}
-	return true
 }
 
 // locate sets the range to the readable part of a log, starting at the given position.

@@ -36,6 +36,8 @@ type partitionRange struct {
 	notBefore time.Time
 	// incomplete is set if the partition may have records that cannot be read.
 	incomplete error
+	// omitted are the transactions that were open at startup. Only a follower prints them.
+	omitted openTransactions
 
 	// These fields are used only in a group. epoch is the leader epoch of the record before next, and
 	// marked is the offset of the last checkpoint. Each is -1 if unknown.
@@ -173,7 +175,7 @@ func (r *reader) emit(ctx context.Context, partition int32, records []*kgo.Recor
 			r.finish(p)
 			return
 		}
-		wanted := !record.Attrs.IsControl() &&
+		wanted := !record.Attrs.IsControl() && (r.follow || !p.omitted.has(record)) &&
 			(p.notBefore.IsZero() || !record.Timestamp.Before(p.notBefore))
 		if wanted {
 			if r.unprinted = r.print(ctx, record); r.unprinted != nil {
