@@ -111,7 +111,8 @@ func (v *recordsTopic) produceAndExport() {
 	v.post(form, "value", strings.Repeat("x", 2<<20)).expect(400, "MESSAGE_TOO_LARGE")
 	v.get(v.path).expect(200, "1 record,")
 	v.get(v.path+"/export").expect(200,
-		`"key":null,"keyBase64":"/wA=","value":"=a\nb","headers":[{"name":"h","value":null}]}`)
+		`"key":null,"keyBase64":"/wA=","value":"=a\nb","headers":[{"name":"h","value":null}],`+
+			`"partitionCount":`)
 	v.get(v.path+"/export?format=csv").expect(200, `"/wA=",base64,"'=a b",text`)
 }
 

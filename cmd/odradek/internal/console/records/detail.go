@@ -39,7 +39,7 @@ func (b *browser) detail(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	record, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
+	record, _, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (b *browser) download(r *web.Request) error {
 		return err
 	}
 	defer b.downloads.release()
-	record, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
+	record, topic, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (b *browser) download(r *web.Request) error {
 	part := r.PathValue("part")
 	if part == "json" {
 		r.Attach(name + ".json")
-		_ = jsonLines(r.Writer)(record) // fails only on disconnect
+		_ = jsonLines(r.Writer, topic)(record) // fails only on disconnect
 		return nil
 	}
 	if part == "key.json" || part == "value.json" {
@@ -134,30 +134,32 @@ func (b *browser) downloadDecoded(r *web.Request, record *kgo.Record, file, part
 	return nil
 }
 
-// find returns a record whether or not it is committed.
-func (b *browser) find(r *web.Request, partitionText, offsetText string) (*kgo.Record, error) {
+// find returns a record whether or not it is committed, and its topic.
+func (b *browser) find(
+	r *web.Request, partitionText, offsetText string,
+) (*kgo.Record, *scanTopic, error) {
 	partition, partitionErr := strconv.ParseUint(partitionText, 10, 31)
 	offset, offsetErr := strconv.ParseInt(offsetText, 10, 64)
 	if partitionErr != nil || offsetErr != nil || offset < 0 {
-		return nil, web.Invalid("The partition and the offset must be non-negative integers.")
+		return nil, nil, web.Invalid("The partition and the offset must be non-negative integers.")
 	}
 	topic, err := openTopic(r, int32(partition), false)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	switch p := topic.Partitions[0]; {
 	case p.Err != nil, p.Unconfirmed && offset >= p.End:
-		return nil, partitionFailures(topic)[0]
+		return nil, nil, partitionFailures(topic)[0]
 	case offset < p.Start:
-		return nil, web.NotFound(deletedFormat, offset, p.Start)
+		return nil, nil, web.NotFound(deletedFormat, offset, p.Start)
 	case offset >= p.End:
-		return nil, web.NotFound(unwrittenFormat, offset, p.End)
+		return nil, nil, web.NotFound(unwrittenFormat, offset, p.End)
 	}
 	record, err := b.readOne(r, topic, offset)
 	if err == nil && record == nil {
 		err = web.NotFound("Offset %d is a transaction marker, or its record was compacted.", offset)
 	}
-	return record, err
+	return record, topic, err
 }
 
 // readOne returns the record at offset, or nil if there is none. topic must have exactly one

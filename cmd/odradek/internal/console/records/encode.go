@@ -19,19 +19,23 @@ import (
 type encoder func(*kgo.Record) error
 
 // encoders maps a file extension to the function that starts such a file.
-var encoders = map[string]func(io.Writer) encoder{"jsonl": jsonLines, "csv": csvRows}
+var encoders = map[string]func(io.Writer, *scanTopic) encoder{"jsonl": jsonLines, "csv": csvRows}
 
 // jsonLines writes the format of `odradek consume --json`.
-func jsonLines(out io.Writer) encoder {
+func jsonLines(out io.Writer, topic *scanTopic) encoder {
 	lines := json.NewEncoder(out)
 	lines.SetEscapeHTML(false)
-	return func(record *kgo.Record) error { return lines.Encode(recordjson.From(record)) }
+	return func(record *kgo.Record) error {
+		line := recordjson.From(record)
+		line.PartitionCount = int32(topic.PartitionCount)
+		return lines.Encode(line)
+	}
 }
 
 // csvRows writes CSV (RFC 4180) with a byte order mark, which spreadsheets need to detect UTF-8. It
 // ignores an error in writing the header, so out must repeat that error on later writes, as
 // bufio.Writer does.
-func csvRows(out io.Writer) encoder {
+func csvRows(out io.Writer, _ *scanTopic) encoder {
 	fmt.Fprint(out, "\ufeffpartition,offset,timestamp,key,keyEncoding,value,valueEncoding,headers\r\n")
 	return func(record *kgo.Record) error {
 		var headers []byte

@@ -1,6 +1,20 @@
 package records
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestJSONLinesHaveThePartitionCountOfTheWholeTopic(t *testing.T) {
+	var out strings.Builder
+	topic := &scanTopic{PartitionCount: 3, Partitions: []*scanPartition{{ID: 1}}}
+	err := jsonLines(&out, topic)(&kgo.Record{Partition: 1})
+	if err != nil || !strings.Contains(out.String(), `"partitionCount":3`) {
+		t.Errorf("got %s, %v", &out, err)
+	}
+}
 
 func TestCSVField(t *testing.T) {
 	for data, want := range map[string]string{

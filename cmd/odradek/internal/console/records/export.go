@@ -52,7 +52,7 @@ func (b *browser) export(r *web.Request) error {
 	}
 	file := r.Download(topic.Name + "." + format)
 	out := bufio.NewWriterSize(file, exportBufferBytes)
-	encode := newEncoder(out)
+	encode := newEncoder(out, topic)
 	err = topic.Each(ctx, from, to, func(record *kgo.Record) error {
 		file.KeepAlive()
 		matches := s.match(record)

@@ -29,7 +29,7 @@ func (b *browser) produceForm(r *web.Request) error {
 		b.suggestSchemas(r, &d)
 		return b.renderDraft(r, d, nil)
 	}
-	record, err := b.find(r, r.Field("partition"), r.Field("copy"))
+	record, _, err := b.find(r, r.Field("partition"), r.Field("copy"))
 	if err != nil {
 		return err
 	}
