@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
+	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
@@ -29,7 +31,7 @@ type importer struct {
 	// byKey is set by --keep-partitions=false.
 	byKey bool
 	// partitionsSeen is the number of partitions that the files span, if every input is a file. It
-	// stands in for the partition count that an export from the console lacks.
+	// stands in for the partition count that an export from release 0.6 lacks.
 	partitionsSeen int32
 	// checkAge, if set, rejects the timestamp of a record that would expire at once.
 	checkAge func(time.Time) error
@@ -99,8 +101,11 @@ func importPartitioner(n *notes) kgo.Partitioner {
 		return func(r *kgo.Record, partitions int) int {
 			original := int(r.Partition)
 			chosen := original % partitions
-			sameCount := r.Context.Value(sourcePartitions{}) == partitions
-			if original < 0 || (r.Key != nil && !sameCount) {
+			count, _ := r.Context.Value(sourcePartitions{}).(int)
+			if original >= partitions || count > partitions {
+				n.fewerPartitions.Store(true)
+			}
+			if original < 0 || (r.Key != nil && count != partitions) {
 				chosen = byKey.Partition(r, partitions)
 			}
 			if original >= 0 && chosen != original {
@@ -111,7 +116,7 @@ func importPartitioner(n *notes) kgo.Partitioner {
 	})
 }
 
-// prepareImport reads the inputs that are files once, so that a record that would expire stops the
+// prepareImport skims the inputs that are files, so that a record that would expire stops the
 // import before it writes. It leaves other errors to the import itself.
 func (o *produce) prepareImport(
 	ctx context.Context, client *kgo.Client, parser *lineParser, inputs []input,
@@ -123,32 +128,55 @@ func (o *produce) prepareImport(
 	if !m.newTimestamps && !o.force {
 		m.checkAge = o.ageCheck(ctx, client)
 	}
+	allFiles := !slices.ContainsFunc(inputs, func(in input) bool { return in.file == nil })
+	mayCount := allFiles && !m.byKey && !m.keepPartitions && o.partition < 0
 	silent := *parser
 	silent.notes = new(notes)
-	allFiles, highest := true, int32(-1)
 	for _, in := range inputs {
 		if in.file == nil {
-			allFiles = false
 			continue
 		}
-		start, err := in.file.Seek(0, io.SeekCurrent)
-		if err != nil {
-			return cli.FileError(err)
+		if err := m.skim(ctx, &silent, in, mayCount); err != nil {
+			return err
 		}
-		lines := silent.scan(io.NewSectionReader(in.file, start, math.MaxInt64-start))
-		for line, err := lines.next(); err == nil; line, err = lines.next() {
-			var record kgo.Record
-			if _, err := m.parse(line, &record, parser.documents()); errors.Is(err, errExpires) {
-				return in.locate(lines.lines, err)
-			}
-			if ctx.Err() != nil {
-				return cli.ErrInterrupted
-			}
-			highest = max(highest, record.Partition)
-		}
-	}
-	if allFiles {
-		m.partitionsSeen = highest + 1
 	}
 	return nil
+}
+
+// skim checks the timestamps of a file. If mayCount is set and its first record has no partition
+// count, it also raises partitionsSeen. If neither is needed, it reads only that record.
+func (m *importer) skim(ctx context.Context, parser *lineParser, in input, mayCount bool) error {
+	start, err := in.file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return cli.FileError(err)
+	}
+	lines := parser.scan(io.NewSectionReader(in.file, start, math.MaxInt64-start))
+	line, err := lines.next()
+	counts := mayCount && !gjson.GetBytes(line, "partitionCount").Exists()
+	for ; err == nil && (counts || m.checkAge != nil); line, err = lines.next() {
+		if ctx.Err() != nil {
+			return cli.ErrInterrupted
+		}
+		if counts {
+			if partition := gjson.GetBytes(line, "partition"); partition.Type == gjson.Number {
+				m.partitionsSeen = max(m.partitionsSeen, int32(partition.Int())+1)
+			}
+		}
+		if !m.mayExpire(line) {
+			continue
+		}
+		if _, err := m.parse(line, new(kgo.Record), parser.documents()); errors.Is(err, errExpires) {
+			return in.locate(lines.lines, err)
+		}
+	}
+	return nil
+}
+
+// mayExpire reports whether checkAge rejects a line's timestamp, without parsing the rest.
+func (m *importer) mayExpire(line []byte) bool {
+	if m.checkAge == nil {
+		return false
+	}
+	at := gjson.GetBytes(line, "timestamp")
+	return at.Exists() && m.checkAge(time.UnixMilli(at.Int())) != nil
 }

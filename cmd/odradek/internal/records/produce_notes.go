@@ -11,8 +11,8 @@ import (
 // notes collects the choices made about the input that the user may not expect. The fields are
 // atomic because input is still being read after an interrupt.
 type notes struct {
-	binary, utf16, onlyCR, reordered             atomic.Bool
-	marks, crlf, blank, empty, tombstones, moved atomic.Int64
+	binary, utf16, onlyCR, reordered, fewerPartitions atomic.Bool
+	marks, crlf, blank, empty, tombstones, moved      atomic.Int64
 }
 
 // print writes the notes. If quiet, it writes only those about changed or omitted bytes.
@@ -39,6 +39,9 @@ func (n *notes) print(out io.Writer, quiet bool) {
 	note(n.onlyCR.Load(), `the input is a single line; if CR ends its lines, use --delimiter '\r'`)
 	count(&n.empty, "empty record", "blank lines became %s; --skip-blank omits them")
 	count(&n.tombstones, "tombstone", `the input has %s ("value":null)`)
-	count(&n.moved, "record", "the partition of %s differs from the exported one; "+
-		"--keep-partitions prevents that")
+	remedy := "--keep-partitions prevents that"
+	if n.fewerPartitions.Load() {
+		remedy = "the topic has fewer partitions than the original"
+	}
+	count(&n.moved, "record", "the partition of %s differs from the exported one; "+remedy)
 }

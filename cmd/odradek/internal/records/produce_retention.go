@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
@@ -23,11 +24,16 @@ var errExpires = errors.New("the record would expire")
 // ageCheck returns a function that rejects the timestamp of a record that the topic's retention is
 // about to delete. It returns nil if the topic keeps records of any age.
 func (o *produce) ageCheck(ctx context.Context, client *kgo.Client) func(time.Time) error {
-	configs := o.topicConfigs(ctx, client)
+	configs, missing := o.topicConfigs(ctx, client)
 	problem := "the retention of " + o.topic + " is"
+	remedy := "give the topic a longer retention.ms, such as unlimited"
 	if len(configs) == 0 {
 		configs = map[string]string{"cleanup.policy": "delete", "retention.ms": "604800000"}
 		problem = "the retention of " + o.topic + " cannot be read and may be"
+		remedy = "get DescribeConfigs on the topic, so that its retention can be checked"
+	}
+	if missing {
+		remedy = "first run `odradek topics create " + o.topic + " -c retention.ms=unlimited`"
 	}
 	if configs["message.timestamp.type"] == "LogAppendTime" {
 		fmt.Fprintf(o.Console.Err, "warning: %s has message.timestamp.type=LogAppendTime, so the "+
@@ -47,20 +53,22 @@ func (o *produce) ageCheck(ctx context.Context, client *kgo.Client) func(time.Ti
 			Message: fmt.Sprintf("the record would expire at once: its timestamp is %s, and %s %s",
 				units.Timestamp(at.UnixMilli()), problem,
 				units.Duration(time.Duration(retention)*time.Millisecond)),
-			Hint: "give the topic a longer retention.ms, such as unlimited; or pass --new-timestamps, " +
-				"or --force to import anyway"}
+			Hint: remedy + "; or pass --new-timestamps, or --force to import anyway"}
 	}
 }
 
-// topicConfigs returns the topic's configs, or those that it gets if the first record creates it.
-// The result is empty if they cannot be read.
-func (o *produce) topicConfigs(ctx context.Context, client *kgo.Client) map[string]string {
+// topicConfigs returns the topic's configs, or if it is missing, those that it gets when the first
+// record creates it. They are empty if they cannot be read.
+func (o *produce) topicConfigs(
+	ctx context.Context, client *kgo.Client,
+) (configs map[string]string, missing bool) {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
 	adm := kadm.NewClient(client)
-	configs := map[string]string{}
+	configs = map[string]string{}
 	topics, _ := adm.DescribeTopicConfigs(ctx, o.topic)
 	for _, topic := range topics {
+		missing = errors.Is(topic.Err, kerr.UnknownTopicOrPartition)
 		for _, config := range topic.Configs {
 			configs[config.Key] = config.MaybeValue()
 		}
@@ -71,5 +79,5 @@ func (o *produce) topicConfigs(ctx context.Context, client *kgo.Client) map[stri
 			configs[key] = config.MaybeValue()
 		}
 	}
-	return configs
+	return configs, missing
 }
