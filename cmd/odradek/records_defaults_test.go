@@ -4,10 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -27,6 +31,82 @@ func TestAbortedRecordsAreNeitherPrintedNorRun(t *testing.T) {
 		"odradek consume orders --isolation-level read_uncommitted", "^pw\nopen\nafter\n$",
 		"kafka-console-consumer.sh --topic orders --from-beginning --max-messages 2", "^pw\nopen\n",
 		"odradek queues work q --until-empty -- cat", "^pw\nafter\n!")
+}
+
+// hookedOutput calls first before its first write.
+type hookedOutput struct {
+	text  string
+	first func()
+}
+
+func (o *hookedOutput) Write(data []byte) (int, error) {
+	if o.text == "" {
+		o.first()
+	}
+	o.text += string(data)
+	return len(data), nil
+}
+
+func TestConsumePrintsNoPartOfATransactionThatCommitsMeanwhile(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	defer b.stop(t)
+	b.mustRunAll(t, "topics create orders -p 2")
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.address), kgo.TransactionalID("a"),
+		kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	suite.NoError(t, err)
+	defer client.Close()
+	send := func(partition int32, value string) {
+		record := &kgo.Record{Partition: partition, Value: []byte(value)}
+		suite.NoError(t, client.ProduceSync(t.Context(), record).FirstErr())
+	}
+	commit := func() { suite.NoError(t, client.EndTransaction(t.Context(), kgo.TryCommit)) }
+	suite.NoError(t, client.BeginTransaction())
+	send(0, "earlier")
+	commit()
+	suite.NoError(t, client.BeginTransaction())
+	send(0, "A1")
+	send(1, "A2")
+	b.mustRun(t, "B1\n", "produce", "orders", "-p", "0", "--transactional", "b")
+	b.mustRun(t, "plain\n", "produce", "orders", "-p", "0")
+	out := &hookedOutput{first: func() { // the command has chosen its end offsets
+		send(0, "A3")
+		commit()
+	}}
+	var errs strings.Builder
+	c := &cli.Console{In: strings.NewReader(""), Out: out, Err: &errs, Now: time.Now,
+		Getenv: func(string) string { return "" }}
+	status := run(t.Context(), []string{"consume", "orders", "--bootstrap", b.address}, c)
+	if want := []string{"earlier", "B1", "plain"}; status != cli.ExitOK ||
+		!slices.Equal(strings.Fields(out.text), want) {
+		t.Errorf("status %d, printed %q, want %q: %s", status, out.text, want, &errs)
+	}
+}
+
+func TestQueueCreationListsAllOfItsPermissions(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	create := "odradek queues create q -t jobs " + b.addUser(t, "ann")
+	const all = "Read and AlterConfigs on group q; Read on topic jobs.*Write, DescribeConfigs and " +
+		"Create on .*dlq.*--dead-letters off"
+	b.expectLines(t, create, all)
+	b.mustRunAll(t, "acls allow ann read --group q", "acls allow ann alter-configs --group q",
+		"acls allow ann read jobs", "acls allow ann create jobs")
+	b.expectLines(t, create, all)
+	b.mustRunAll(t, "acls allow ann write dlq.q", "acls allow ann describe-configs dlq.q",
+		"acls allow ann create dlq.q")
+	b.expectLines(t, create, "queue q is ready", create, "queue q is up to date")
+}
+
+func TestImportAdviceForAnUnreadableRetention(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	ann := b.addUser(t, "ann")
+	b.mustRunAll(t, "topics create forever -c retention.ms=-1", "acls allow ann write forever")
+	line := `printf '{"value":"v","timestamp":5}' | odradek produce forever --json ` + ann
+	b.expectLines(t, line, "cannot be read.*hint: get DescribeConfigs")
+	b.mustRunAll(t, "acls allow ann describe-configs forever")
+	b.expectLines(t, line, "^! 1 record")
 }
 
 func writeExport(t *testing.T, lines string) string {
@@ -52,7 +132,7 @@ func TestImportStopsForRecordsThatWouldExpire(t *testing.T) {
 	b.expectLines(t,
 		"odradek produce week"+file, "line 3: the record would expire.* is 7 d.*exit status 1",
 		"odradek consume week", "^$",
-		"odradek produce missing"+file, "line 3: the record would expire.* is 7 d.*exit status 1",
+		"odradek produce missing"+file, "line 3: .* is 7 d.*topics create missing.*exit status 1",
 		"odradek produce forever"+file, "^! 4 records",
 		"odradek produce stamped"+file, "replaces the timestamps\n! 4 records",
 		"odradek produce week --new-timestamps"+file, "^! 4 records",

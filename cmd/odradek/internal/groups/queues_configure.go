@@ -3,6 +3,7 @@ package groups
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,9 +12,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
@@ -197,7 +200,7 @@ func (o *queueConfigureOptions) run(command *cobra.Command, args []string) error
 	}
 	ctx := command.Context()
 	o.spec.Name = args[0]
-	return withQueue(ctx, o.Connector, o.spec.Name, func(c queueClients) error {
+	err := withQueue(ctx, o.Connector, o.spec.Name, func(c queueClients) error {
 		if !o.spec.MustExist {
 			var err error
 			if o.spec, err = c.WithDefaults(ctx, o.spec); err != nil {
@@ -245,6 +248,26 @@ func (o *queueConfigureOptions) run(command *cobra.Command, args []string) error
 		return o.Console.Print(&cli.Table{Columns: []string{"queue", "changes", "dry run"},
 			Rows: [][]any{{o.spec.Name, descriptions, o.guard.DryRun()}}}, true)
 	})
+	denied := errors.Is(err, kerr.GroupAuthorizationFailed) ||
+		errors.Is(err, kerr.TopicAuthorizationFailed)
+	if denied && !o.spec.MustExist {
+		return &cli.Error{Cause: err, Message: clierr.Message(err), Hint: o.permissionsHint()}
+	}
+	return err
+}
+
+// permissionsHint lists all ACLs that create needs, because a broker names only one at a time.
+func (o *queueConfigureOptions) permissionsHint() string {
+	hint := fmt.Sprintf("this command needs Read and AlterConfigs on group %s; Read on topic %s, and "+
+		"Create if it is new", o.spec.Name, strings.Join(o.spec.Topics, ", "))
+	topic := "the dead-letter topic (by default dlq.QUEUE)"
+	if name := o.spec.Configs[queue.DeadLetterTopic]; name != nil && *name == "" {
+		return hint
+	} else if name != nil {
+		topic = "topic " + *name
+	}
+	return hint + "; and Write, DescribeConfigs and Create on " + topic + ", with AlterConfigs " +
+		"instead of Create if it exists. To discard failed jobs instead, pass --dead-letters off"
 }
 
 // failureNote returns a note on how a new queue handles failed jobs, or "".
