@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Topics from before the other nodes have joined get three replicas, unless their creator chose one.
+// Topics from before the other nodes joined get three replicas, unless their creator chose one.
 func TestDefaultReplicationFactorFollowsTheCluster(t *testing.T) {
 	c := newOperatedCluster(t, 1, true, 1, 2, 3)
 	first := c.add(3 * time.Second)

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"bytes"
 	"path"
 	"slices"
 	"time"
@@ -34,9 +35,12 @@ func RemoveOpenFiles(r *harness.Run) {
 	}
 	n := replicas[draw.Below(uint64(len(replicas)))]
 	isSpare := len(replicas) == 3 && n.QuorumCanSpare()
+	first := o.Topic.Name + "-0/00000000000000000000.log"
+	original, _ := n.Disk().Contents(first)
 	n.KeepDown()
 	n.HaltCauses.FilesRemoved = true
-	if !isSpare || !removeReplicaFiles(n, o.Topic.Name+"-0", &draw) {
+	isUnmounted := !isSpare || !removeReplicaFiles(n, o.Topic.Name+"-0", &draw)
+	if isUnmounted {
 		n.Inject(fault.DiskBitRot, "the disk is unmounted", func() { n.Disk().SetDetached(true) })
 	}
 	deadline := r.World.Now().Plus(removalNoticedWithin)
@@ -46,7 +50,10 @@ func RemoveOpenFiles(r *harness.Run) {
 		o.Commit("a batch is committed after the removal", o.NextBatch)
 	}
 	r.World.RunWhile(deadline, n.Up)
-	if n.Up() && r.World.Failure() == nil {
+	// The scrub may come first, and have a peer repair an emptied segment.
+	contents, _ := n.Disk().Contents(first)
+	isRepaired := !isUnmounted && len(original) > 0 && bytes.HasPrefix(contents, original)
+	if n.Up() && !isRepaired && r.World.Failure() == nil {
 		n.Violation("IL-RemovalNoticed", "A node whose files are removed stops acknowledging.",
 			"it still runs after %v", removalNoticedWithin)
 	}
@@ -54,7 +61,9 @@ func RemoveOpenFiles(r *harness.Run) {
 	n.HaltCauses.FilesRemoved = false
 	n.StartsAtHeal = n.Incarnations()
 	r.World.RunAt(r.World.Now(), n.ComeBack)
-	n.AwaitServing(n.Incarnations())
+	if !n.Up() {
+		n.AwaitServing(n.Incarnations())
+	}
 	r.AwaitReplicas()
 	o.Close()
 }

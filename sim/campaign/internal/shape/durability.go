@@ -16,7 +16,7 @@ import (
 type Durability struct {
 	// BackgroundFlush is set if all nodes have flush.policy=background.
 	BackgroundFlush bool
-	// SoleCopies is set if min.insync.replicas is 1, or unset and thus 1 for two replicas. Otherwise it
+	// SoleCopies is set if min.insync.replicas is 1, or unset and so 1 for two replicas. Otherwise it
 	// is 2, unless it is fixed.
 	SoleCopies bool
 }

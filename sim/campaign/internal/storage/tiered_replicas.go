@@ -229,8 +229,21 @@ func (w *Tiered) compareProducers(leader, follower *replica.Replica, n *harness.
 		slices.SortFunc(all, func(a, b log.ProducerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 		return all
 	}
-	if got, want := known(follower), known(leader); !slices.Equal(got, want) {
+	got, want := known(follower), known(leader)
+	if !slices.Equal(got, want) && w.run.ProducerMayExpireSince(0) {
+		// Each replica expires producers by its own clock.
+		got = alsoIn(got, want)
+		want = alsoIn(want, got)
+	}
+	if !slices.Equal(got, want) {
 		w.fail(ruleBootstrap, n.Name(), "%s has the producers %+v, but its leader has %+v",
 			follower.Log.Dir(), got, want)
 	}
+}
+
+// alsoIn returns those of the producers whose IDs are among others.
+func alsoIn(producers, others []log.ProducerSnapshot) []log.ProducerSnapshot {
+	return slices.DeleteFunc(producers, func(p log.ProducerSnapshot) bool {
+		return !slices.ContainsFunc(others, func(o log.ProducerSnapshot) bool { return o.ID == p.ID })
+	})
 }
