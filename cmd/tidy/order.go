@@ -232,8 +232,8 @@ const moduleOrder = `
 		< netio, diskio, internal/base/sendqueue, internal/client/rawconn, internal/testing/process,
 		internal/storage/volume, connect/file/internal/tail, cmd;
 	github.com/tidwall/gjson
-		< cmd/odradek/internal/console/records, internal/schema/registry/state,
-		internal/lab;
+		< cmd/odradek/internal/console/records, cmd/odradek/internal/records,
+		internal/schema/registry/state, internal/lab;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/telemetry/clientmetrics;
