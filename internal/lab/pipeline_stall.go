@@ -36,7 +36,7 @@ func (r *Run) awaitLiveness(ctx context.Context, plan *PipelinePlan, instances [
 			if r.Cluster.Now()-max(last, r.healedAt) >= limit {
 				hang = fmt.Errorf("%s hangs: it has neither consumed nor exited for %v after the faults "+
 					"had ended\n%s\nExit after an error that ends the consumer. If it resumes later, raise "+
-					"--timeout, or Timeout in a Go test.", i.Name, limit, i.activity())
+					"--timeout, or Timeout in a Go test", i.Name, limit, i.activity())
 				return true
 			}
 		}
