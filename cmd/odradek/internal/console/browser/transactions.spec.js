@@ -16,7 +16,8 @@ async function begin(cluster, id) {
     "--transaction-timeout=10m",
   ]);
   producer.stdin.write("open\n");
-  await expect(async () => expect(await cluster.run(["consume", topic])).toBe("open\n")).toPass();
+  const consume = ["consume", topic, "--isolation-level=read_uncommitted"];
+  await expect(async () => expect(await cluster.run(consume)).toBe("open\n")).toPass();
   await producer.kill();
   return topic;
 }
