@@ -20,7 +20,7 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	first, last := c.nodes[0], c.nodes[2]
 	first.start()
 	c.nodes[1].start()
-	registry.awaitPage(http.DefaultClient, registry.ready, tooFewBrokers)
+	registry.awaitProbe(registry.ready, "503") // a new cluster needs all its voters
 	last.start()
 	p := startPrometheus(t, first.localize(readFile(t, "compose/prometheus.yaml")),
 		readFile(t, "helm/monitoring/alerts.yaml"))

@@ -18,12 +18,10 @@ const (
 	// registryValues turn on the registry of a cluster with SASL.
 	registryValues = "registry.enabled=true,registry.saslSecretName=registry-user," +
 		"registry.httpsSecretName=registry"
-	// tooFewBrokers is in the readiness response of a registry that cannot create its topics yet.
-	tooFewBrokers = "INVALID_REPLICATION_FACTOR"
-	orderSchema   = `{"schema": "{\"type\": \"fixed\", \"name\": \"OrderNumber\", \"size\": 8}"}`
+	orderSchema = `{"schema": "{\"type\": \"fixed\", \"name\": \"OrderNumber\", \"size\": 8}"}`
 )
 
-func TestOpenRegistryWaitsForAllReplicas(t *testing.T) {
+func TestOpenRegistryGainsReplicasWithTheCluster(t *testing.T) {
 	needTools(t)
 	r := render(t, "--set", "replicas=2,voters=1,console.enabled=true,"+
 		"registry.enabled=true,registry.allowUnauthenticated=true")
@@ -31,9 +29,11 @@ func TestOpenRegistryWaitsForAllReplicas(t *testing.T) {
 	registry, console := r.startRegistryAndConsole(c)
 	registry.awaitProbe(registry.live, "200")
 	c.nodes[0].start()
-	registry.awaitPage(http.DefaultClient, registry.ready, tooFewBrokers)
-	c.nodes[1].start()
 	registry.awaitProbe(registry.ready, "200")
+	c.nodes[1].start()
+	c.nodes[0].shell("odradek cluster wait --healthy --nodes 0,1")
+	expectText(t, c.nodes[0].shell("odradek leaders describe --topic _schemas | cut -f5 | tr 0-9 n"),
+		"n,n")
 	for _, host := range []string{registryAddress, "odradek-registry:8081", "odradek-registry.data"} {
 		registry.register(http.DefaultClient, "http://:8081", host, "orders-value", "200 OK")
 	}

@@ -25,8 +25,9 @@ func TestReleasedValuesKeepTheirMeaning(t *testing.T) {
 	run(t, "cp", "-R", "helm", reused)
 	run(t, "cp", released+"/values.yaml", reused)
 	const set, secure = "StatefulSet/odradek", "--values=testdata/secure.yaml"
-	// Only these two defaults have changed, which costs one rolling restart.
+	// Only these defaults have changed, which costs one rolling restart.
 	const pinned = `--set=clusterId=b2RyYWRlay1jb21wb3NlMQ,` +
+		`config.default\.replication\.factor=3,config.min\.insync\.replicas=2,` +
 		`config.controller\.quorum\.auto\.join\.enable=true`
 	for _, values := range []string{"--set=replicas=3", "--set=replicas=1,voters=1", secure} {
 		before := renderChart(t, released, values, pinned)[set]
