@@ -12,7 +12,7 @@ import (
 type Log struct {
 	Start, End int64
 	// Markers counts the offsets before End that are known to hold only transaction markers and
-	// aborted records. A consumer need not commit past them, so it can stay there for good. The
+	// aborted records. A consumer need not commit past them, so it may never advance. The
 	// records of an open transaction are not among them, because it may yet commit.
 	Markers int64
 }
