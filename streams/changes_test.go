@@ -32,7 +32,8 @@ func tabled[K, V any](key streams.Codec[K], value streams.Codec[V]) version {
 
 func joined(left, right string, after time.Duration) version {
 	return func(t *streams.Topology) {
-		streams.Join(input(t, left), input(t, right), "join", streams.JoinWindows{After: after},
+		within := streams.JoinWindows{After: after, Grace: streams.NoGrace}
+		streams.Join(input(t, left), input(t, right), "join", within,
 			func(l, r string) string { return l + r })
 	}
 }
@@ -82,7 +83,7 @@ type (
 // "rolling", "exclusive: ..." or "conflict: ...".
 func TestClassesOfChange(t *testing.T) {
 	const minute = time.Minute
-	text, tumbling := streams.String, streams.TumblingWindows(minute)
+	text, tumbling := streams.String, streams.TumblingWindows(minute).Grace(0)
 	through := func(t *streams.Topology) { input(t, "a").Repartition("r", 0).GroupByKey().Count("x") }
 	checkChanges(t, []change{
 		{"reordered", all(counted("a", "x"), counted("b", "y")),
@@ -97,7 +98,8 @@ func TestClassesOfChange(t *testing.T) {
 		{"key codec", tabled(streams.Int64, text), tabled(streams.Decimal, text), `Keep("table"`},
 		{"value codec", tabled(text, streams.Int64), tabled(text, text), "value codec Int64 -> bytes"},
 		{"kept codec", tabled(streams.Decimal, text), all(tabled(text, text), keep("table")), "rolling"},
-		{"window size", windowed(tumbling), all(windowed(streams.TumblingWindows(2*minute)), keep("w")),
+		{"window size", windowed(tumbling),
+			all(windowed(streams.TumblingWindows(2*minute).Grace(0)), keep("w")),
 			"conflict: window size 1m0s -> 2m0s"},
 		{"kind", windowed(tumbling), counted("a", "w"), "kind time windows -> key-value"},
 		{"emission", windowed(tumbling.EmitOnClose()), windowed(tumbling), "emit on close -> on update"},

@@ -82,11 +82,11 @@ func finalResults(name string, w streams.Windows) logStep {
 }
 
 func perMinute(name string) logStep {
-	return finalResults(name, streams.TumblingWindows(time.Minute))
+	return finalResults(name, streams.TumblingWindows(time.Minute).Grace(0))
 }
 
 func unmatchedInOther(t *streams.Topology, s logStream) logStream {
-	within := streams.JoinWindows{After: time.Minute}
+	within := streams.JoinWindows{After: time.Minute, Grace: streams.NoGrace}
 	return streams.LeftJoin(s.WithCodecs(streams.String, streams.String), logTopic(t, "other"),
 		"join", within, func(l string, r *string) string {
 			if r != nil {
@@ -154,7 +154,8 @@ func TestFilteredRecordsMoveTime(t *testing.T) {
 		"timer":     afterAMinute,
 		"outer join": func(t *streams.Topology, s logStream) logStream {
 			return streams.OuterJoin(logTopic(t, "other"), s.WithCodecs(streams.String, streams.String),
-				"join", streams.JoinWindows{Before: time.Minute}, func(_, r *string) string { return *r })
+				"join", streams.JoinWindows{Before: time.Minute, Grace: streams.NoGrace},
+				func(_, r *string) string { return *r })
 		},
 	}
 	for filterName, filter := range filters {

@@ -148,7 +148,8 @@ func TestWindowsCountNoDeleteThatAStepHasRejected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			build := func(t *streams.Topology, s textStream) textStream {
-				hourly := streams.WindowedBy(step(t, s).GroupByKey(), streams.TumblingWindows(time.Hour))
+				hours := streams.TumblingWindows(time.Hour).Grace(0)
+				hourly := streams.WindowedBy(step(t, s).GroupByKey(), hours)
 				return streams.Map(hourly.Count("n").ToStream(),
 					func(w streams.Windowed[string], n int64) (string, string) { return w.Key, fmt.Sprint(n) })
 			}

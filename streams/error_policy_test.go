@@ -129,7 +129,7 @@ func TestFailingWindowResultFailsAlone(t *testing.T) {
 	type windowed = streams.Windowed[string]
 	type windowedContext = *streams.Context[windowed, string, string]
 	a := newTextApp(t, withDeadLetters(), func(topology *streams.Topology, s textStream) textStream {
-		windows := streams.TumblingWindows(10 * time.Millisecond).EmitOnClose()
+		windows := streams.TumblingWindows(10 * time.Millisecond).Grace(0).EmitOnClose()
 		last := streams.WindowedBy(s.GroupByKey(), windows).
 			Reduce("last", func(_, v string) string { return v }).ToStream()
 		run := func(c windowedContext, r streams.Record[windowed, string]) error {

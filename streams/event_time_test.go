@@ -91,7 +91,8 @@ func TestRecordsAheadJoin(t *testing.T) {
 	topology, text := streams.NewTopology("app"), streams.String
 	topology.LimitTimeAhead(time.Hour)
 	streams.Join(streams.From(topology, "l", text, text), streams.From(topology, "r", text, text),
-		"s", streams.JoinWindows{After: time.Minute}, func(l, r string) string { return l + r }).
+		"s", streams.JoinWindows{After: time.Minute, Grace: streams.NoGrace},
+		func(l, r string) string { return l + r }).
 		To("out", text, text)
 	d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{})
 	for _, topic := range []string{"l", "r"} {

@@ -46,7 +46,7 @@ func ExampleSlidingWindows() {
 	t := streams.NewTopology("spending")
 	payments := streams.From(t, "payments", streams.String, streams.Int64).GroupByKey()
 	key := streams.TimeWindowed(streams.String, 10*time.Minute)
-	streams.WindowedBy(payments, streams.SlidingWindows(10*time.Minute)).
+	streams.WindowedBy(payments, streams.SlidingWindows(10*time.Minute).Grace(0)).
 		Reduce("totals", func(total, amount int64) int64 { return total + amount }).
 		Filter(func(_ streams.Windowed[string], total int64) bool { return total > 100 }).
 		ToStream().To("alerts", key, streams.Int64)

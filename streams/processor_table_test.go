@@ -139,7 +139,7 @@ func TestProcessorScansMaterializedWindows(t *testing.T) {
 	type window = streams.Windowed[string]
 	type context = *streams.Context[window, string, string]
 	build := func(_ *streams.Topology, s textStream) textStream {
-		windows := streams.WindowedBy(s.GroupByKey(), streams.TumblingWindows(time.Second))
+		windows := streams.WindowedBy(s.GroupByKey(), streams.TumblingWindows(time.Second).Grace(0))
 		counts := windows.Count("counts")
 		rows := counts.Materialize("rows")
 		return streams.Process(rows.ToStream(), "p", streams.Processor[window, int64, string, string]{

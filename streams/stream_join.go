@@ -16,6 +16,9 @@ type JoinWindows struct {
 	// Grace is how much longer records wait for partners that arrive out of order. A record is
 	// kept until its own stream has advanced by Before + After + Grace, and at least until its own
 	// stream has passed the record's window plus Grace.
+	//
+	// [Run] refuses a new join without it, and continues a deployed one with 0. To choose 0, set
+	// [NoGrace].
 	Grace time.Duration
 }
 
@@ -62,7 +65,7 @@ func joinStreams[K, L, R, V any](
 	outer [2]bool, combine func(*L, *R) V,
 ) *Stream[K, V] {
 	t := left.topology
-	spec := window.JoinSpec{Outer: outer, Grace: t.windowMillis(step, "Grace", w.Grace, 0)}
+	spec := window.JoinSpec{Outer: outer, Grace: t.graceMillis(step, "Grace", w.Grace)}
 	spec.Reach[window.Right] = t.windowMillis(step, "Before", w.Before, -w.After)
 	spec.Reach[window.Left] = t.windowMillis(step, "After", w.After, w.After)
 	left = left.joinInput(step, name+"-left", outer[window.Left])
@@ -71,6 +74,9 @@ func joinStreams[K, L, R, V any](
 	join := window.TypedJoin[K, L, R, V]{
 		Spec: spec, Store: t.builder.AddStore(graph.Store{Name: name, Format: format}),
 		Left: left.codecs, Right: right.codecs.Value, Combine: combine,
+	}
+	if w.Grace == 0 {
+		join.Store.LacksGrace(step, "set JoinWindows.Grace", "streams.NoGrace")
 	}
 	lefts, rights := flow.Copartitioned(
 		flow.KeyedRecords(left.port, left.codecs.Key), flow.KeyedRecords(right.port, right.codecs.Key))

@@ -14,7 +14,7 @@ import (
 func closedWindows(call func(string) (string, error)) *streams.Topology {
 	return textTopology(func(s textStream) textStream {
 		last := func(_, next string) string { return next }
-		windows := streams.TumblingWindows(10 * time.Millisecond).EmitOnClose()
+		windows := streams.TumblingWindows(10 * time.Millisecond).Grace(0).EmitOnClose()
 		key := func(w streams.Windowed[string], _ string) string { return w.Key }
 		closed := streams.WindowedBy(s.GroupByKey(), windows).Reduce("last", last).ToStream()
 		return streams.TryMapValues(streams.SelectKey(closed, key), call)

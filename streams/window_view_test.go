@@ -51,7 +51,8 @@ func TestQueryWindowsAfterRestore(t *testing.T) {
 func runUntilSessions(t *testing.T, bootstrap []string, want string) {
 	topology := streams.NewTopology("app")
 	in := streams.From(topology, "in", streams.String, streams.String).GroupByKey()
-	streams.WindowedBy(in, streams.SessionWindows(10*time.Second).Retention(time.Hour)).Count("s")
+	streams.WindowedBy(in, streams.SessionWindows(10*time.Second).Grace(0).Retention(time.Hour)).
+		Count("s")
 	app, err := streams.NewApp(topology, streams.Config{
 		Bootstrap: bootstrap, StateDir: t.TempDir(), Logger: slog.New(slog.DiscardHandler),
 	})

@@ -15,7 +15,7 @@ import (
 func ExampleWindowedStream_Late() {
 	t := streams.NewTopology("traffic")
 	views := streams.From(t, "views", streams.String, streams.String).GroupByKey()
-	windowed := streams.WindowedBy(views, streams.TumblingWindows(10*time.Minute))
+	windowed := streams.WindowedBy(views, streams.TumblingWindows(10*time.Minute).Grace(0))
 	windowed.Count("counts")
 	windowed.Late("counts").To("late-views", streams.String, streams.String)
 
@@ -36,7 +36,7 @@ func TestLateRecordsOfEachKindOfWindow(t *testing.T) {
 		minutes []int // after a record at minute 60
 		late    []int
 	}{
-		"tumbling": {streams.TumblingWindows(20 * time.Minute), []int{59, 60}, []int{59}},
+		"tumbling": {streams.TumblingWindows(20 * time.Minute).Grace(0), []int{59, 60}, []int{59}},
 		"final": {streams.TumblingWindows(20 * time.Minute).Grace(time.Minute).EmitOnClose(),
 			[]int{39, 40}, []int{39}},
 		"hopping": { // 25 misses both of its windows, 45 misses one, and 50 none
@@ -44,8 +44,8 @@ func TestLateRecordsOfEachKindOfWindow(t *testing.T) {
 			[]int{25, 45, 50}, []int{25, 45}},
 		"sliding": {streams.SlidingWindows(20 * time.Minute).Grace(10 * time.Minute),
 			[]int{0, 45, 55}, []int{0, 45}},
-		"session": {streams.SessionWindows(20 * time.Minute), []int{25, 40, 25}, []int{25}},
-		"calendar": {streams.DailyWindows(time.UTC).DayStart(13 * time.Hour),
+		"session": {streams.SessionWindows(20 * time.Minute).Grace(0), []int{25, 40, 25}, []int{25}},
+		"calendar": {streams.DailyWindows(time.UTC).Grace(0).DayStart(13 * time.Hour),
 			[]int{59, 60}, []int{59}},
 	} {
 		topology := streams.NewTopology(name)
@@ -77,7 +77,7 @@ func TestLateRecordsOfEachKindOfWindow(t *testing.T) {
 func TestLateRecordIsRolledBackWithItsStep(t *testing.T) {
 	topology := streams.NewTopology("app")
 	in := streams.From(topology, "in", streams.String, streams.String).GroupByKey()
-	windowed := streams.WindowedBy(in, streams.HoppingWindows(20*time.Minute, 10*time.Minute))
+	windowed := streams.WindowedBy(in, streams.HoppingWindows(20*time.Minute, 10*time.Minute).Grace(0))
 	key := streams.TimeWindowed(streams.String, 20*time.Minute)
 	windowed.Reduce("texts", func(a, b string) string { return a + b }).
 		ToStream().To("texts", key, streams.String)
@@ -114,7 +114,7 @@ func hourly(
 	for _, topic := range topics[1:] {
 		in = in.Merge(streams.From(t, topic, streams.String, codec))
 	}
-	aggregate(streams.WindowedBy(in.GroupByKey(), streams.TumblingWindows(time.Hour)))
+	aggregate(streams.WindowedBy(in.GroupByKey(), streams.TumblingWindows(time.Hour).Grace(0)))
 	return t
 }
 

@@ -14,14 +14,16 @@ import (
 // Records with a null key are dropped. As in Kafka Streams, only sliding windows drop records with
 // a null value; the others pass the zero value to the aggregation.
 type WindowedStream[K, V any] struct {
-	grouped *Grouped[K, V]
-	spec    window.Spec
-	last    *lateOutput[K, V] // of the aggregation that was added last
+	grouped  *Grouped[K, V]
+	spec     window.Spec
+	hasGrace bool
+	last     *lateOutput[K, V] // of the aggregation that was added last
 }
 
 // WindowedBy groups each key's records into windows.
 func WindowedBy[K, V any](g *Grouped[K, V], windows Windows) *WindowedStream[K, V] {
-	return &WindowedStream[K, V]{grouped: g, spec: windows.spec(g.stream.topology)}
+	spec := windows.spec(g.stream.topology)
+	return &WindowedStream[K, V]{grouped: g, spec: spec, hasGrace: windows.hasGrace}
 }
 
 // Count counts the records of each key and window in the named store.
@@ -100,6 +102,9 @@ func foldWindows[K, V, A any](
 		Unwrap:   func(w Windowed[K]) (K, window.Window) { return w.Key, windowOf(w.Start, w.End) },
 	}
 	results, late := aggregation.Build(in.port, step, name)
+	if !w.hasGrace {
+		results.Stores[0].LacksGrace(step, "call Windows.Grace", "0")
+	}
 	w.last = &lateOutput[K, V]{store: name, input: in, port: late, previous: w.last}
 	return &Table[Windowed[K], A]{in.topology, results}
 }

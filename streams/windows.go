@@ -9,6 +9,9 @@ import (
 // windowsPerRecordMax bounds the work and the output of one record in hopping windows.
 const windowsPerRecordMax = 100_000
 
+// NoGrace is a grace of 0. [JoinWindows] needs it, because a field that is 0 has not been set.
+const NoGrace time.Duration = -1
+
 // Windows defines how [WindowedBy] groups records by event time. Durations are whole milliseconds.
 //
 // A window closes when the highest time that the aggregation has seen in the partition, for any
@@ -18,7 +21,7 @@ const windowsPerRecordMax = 100_000
 type Windows struct {
 	kind                            window.Kind
 	size, advance, grace, retention time.Duration
-	emitOnClose                     bool
+	hasGrace, emitOnClose           bool
 	calendar                        window.Calendar
 }
 
@@ -42,11 +45,15 @@ func SlidingWindows(size time.Duration) Windows { return Windows{kind: window.Sl
 // adds the new one. A session closes gap plus grace after its end.
 func SessionWindows(gap time.Duration) Windows { return Windows{kind: window.Session, size: gap} }
 
-// Grace returns windows that stay open longer, for out-of-order records. The default is 0.
+// Grace returns windows that stay open for so long after their end, for records that are out of
+// order. [Run] refuses new windows without it, and continues deployed ones with 0. Pass 0 only if
+// the times in each input partition never decrease, which is rare with several producers.
+//
 // Repartitioning keeps the time order, and so needs no grace period unless Config.ArrivalOrder is
 // set. A window that has closed stays closed if a later deployment raises the grace.
 func (w Windows) Grace(grace time.Duration) Windows {
 	w.grace = grace
+	w.hasGrace = true
 	return w
 }
 
@@ -92,7 +99,7 @@ func (w Windows) spec(t *Topology) window.Spec {
 	}
 	spec := window.Spec{
 		Kind: w.kind, EmitOnClose: w.emitOnClose,
-		Grace:     t.windowMillis(step, "the grace", w.grace, 0),
+		Grace:     t.graceMillis(step, "the grace", w.grace),
 		Retention: t.windowMillis(step, "the retention", w.retention, 0),
 	}
 	if w.calendar.IsSet() {
@@ -109,6 +116,14 @@ func (w Windows) spec(t *Topology) window.Spec {
 		t.builder.Errorf("%s: the advance is %v; pass at most the size, %v", step, w.advance, w.size)
 	}
 	return spec
+}
+
+// graceMillis is windowMillis for a grace.
+func (t *Topology) graceMillis(step, what string, grace time.Duration) int64 {
+	if grace == NoGrace {
+		return 0
+	}
+	return t.windowMillis(step, what, grace, 0)
 }
 
 // windowMillis converts d to milliseconds. It records an error if d is less than least or is not a

@@ -21,7 +21,7 @@ func ExampleDailyWindows() {
 	}
 	t := streams.NewTopology("shop")
 	sales := streams.From(t, "sales", streams.String, streams.Int64).GroupByKey()
-	days := streams.DailyWindows(berlin).DayStart(18 * time.Hour).EmitOnClose()
+	days := streams.DailyWindows(berlin).DayStart(18 * time.Hour).Grace(0).EmitOnClose()
 	key := streams.WindowedCodec(streams.String, days)
 	streams.WindowedBy(sales, days).Count("daily").ToStream().To("daily", key, streams.Int64)
 
@@ -109,9 +109,9 @@ func TestChangedCalendarIsRejected(t *testing.T) {
 			streams.WeeklyWindows(berlin, time.Sunday), false},
 		"tumbling": {streams.TumblingWindows(24 * time.Hour), days, false},
 	} {
-		d := streamstest.NewDriver(t, countingIn(test.from), streamstest.DriverConfig{})
+		d := streamstest.NewDriver(t, countingIn(test.from.Grace(0)), streamstest.DriverConfig{})
 		streamstest.Input(d, "in", streams.String, streams.String).Pipe("k", "v")
-		err := d.TryUpgrade(countingIn(test.to))
+		err := d.TryUpgrade(countingIn(test.to.Grace(0)))
 		rejected := errors.Is(err, streams.ErrIncompatible) && strings.Contains(err.Error(), "calendar")
 		if (test.compatible && err != nil) || (!test.compatible && !rejected) {
 			t.Errorf("%s: got %v", name, err)

@@ -26,14 +26,14 @@ func closingSteps() map[string]func(*streams.Topology) *streams.Stream[string, s
 		}
 	}
 	return map[string]step{
-		"tumbling": reduce(streams.TumblingWindows(time.Minute)),
+		"tumbling": reduce(streams.TumblingWindows(time.Minute).Grace(0)),
 		"sliding":  reduce(streams.SlidingWindows(time.Minute).Grace(time.Minute)),
-		"session":  reduce(streams.SessionWindows(time.Minute)),
+		"session":  reduce(streams.SessionWindows(time.Minute).Grace(0)),
 		"join": func(t *streams.Topology) *streams.Stream[string, string] {
 			return streams.LeftJoin(
 				streams.From(t, "in", streams.String, streams.String),
 				streams.From(t, "other", streams.String, streams.String),
-				"s", streams.JoinWindows{After: time.Minute},
+				"s", streams.JoinWindows{After: time.Minute, Grace: streams.NoGrace},
 				func(l string, _ *string) string { return l })
 		},
 	}

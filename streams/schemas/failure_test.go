@@ -40,7 +40,8 @@ func shop(r *schemas.Registry) *streams.Topology {
 		func(k string, _ Order) (string, bool) { return k, true }, left, codec()).
 		ToStream().To("stock", keys, codec())
 	streams.Join(orders.WithCodecs(nil, codec()), orders.WithCodecs(nil, codec()), "pairs",
-		streams.JoinWindows{Before: time.Millisecond, After: time.Millisecond}, sum).
+		streams.JoinWindows{Before: time.Millisecond, After: time.Millisecond, Grace: streams.NoGrace},
+		sum).
 		To("pairs", keys, codec())
 	return t
 }

@@ -33,7 +33,8 @@ func counting(store string) func(*streams.Topology) {
 
 func countingPer(size time.Duration) func(*streams.Topology) {
 	return func(t *streams.Topology) {
-		counts := streams.WindowedBy(clicksOf(t).GroupByKey(), streams.TumblingWindows(size)).Count("n")
+		counts := streams.WindowedBy(clicksOf(t).GroupByKey(), streams.TumblingWindows(size).Grace(0)).
+			Count("n")
 		streams.SelectKey(counts.ToStream(), func(w streams.Windowed[string], _ int64) string {
 			return w.Key
 		}).To("counts", streams.String, streams.Decimal)

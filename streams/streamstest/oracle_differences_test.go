@@ -71,7 +71,8 @@ func TestDifferencesFromJava(t *testing.T) {
 
 func filteredWindow(s sources) *stream {
 	grouped := s.stream("in").Filter(keep).Repartition("g", 0).GroupByKey()
-	return updates(streams.WindowedBy(grouped, windows["tumbling"].EmitOnClose()).Count("t"))
+	final := windows["tumbling"].Grace(0).EmitOnClose()
+	return updates(streams.WindowedBy(grouped, final).Count("t"))
 }
 
 // withJavaLosses applies to Go's output two differences that the recorder does not work

@@ -1,6 +1,7 @@
 package streamstest_test
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -31,6 +32,7 @@ func (c cases) addStreamJoins(kind string) {
 	}
 	for _, w := range shapes {
 		window := streams.JoinWindows{Before: w[0] * ms, After: w[1] * ms, Grace: w[2] * ms}
+		window.Grace = cmp.Or(window.Grace, streams.NoGrace)
 		suffix := fmt.Sprintf("-before%d-after%d-grace%d", w[0], w[1], w[2])
 		c[name+suffix] = func(s sources) *stream {
 			return join(kind, s.stream("l"), s.stream("r"), window)

@@ -163,7 +163,8 @@ func TestSimulateFailsIfMostRecordsOfAStepAreLate(t *testing.T) {
 	simulation := func(lateFrom int64) streamstest.Simulation {
 		s := simulateClicks(func(clicks clickStream) countStream {
 			kept := clicks.Filter(func(_, page string) bool { return page == "0" })
-			streams.WindowedBy(kept.GroupByKey(), streams.TumblingWindows(time.Second)).Count("seconds")
+			streams.WindowedBy(kept.GroupByKey(), streams.TumblingWindows(time.Second).Grace(0)).
+				Count("seconds")
 			return countInStore(clicks)
 		})
 		s.Seeds, s.Brokers, s.Instances = 1, 1, 1

@@ -65,7 +65,7 @@ func topology() *streams.Topology {
 	reportWindows("window", streams.WindowedBy(byCustomer, windows.Grace(grace)))
 	// This stream is not repartitioned, so the input order alone determines which records are late and
 	// when a window closes.
-	reportWindows("closed", streams.WindowedBy(orders.GroupByKey(), windows.EmitOnClose()))
+	reportWindows("closed", streams.WindowedBy(orders.GroupByKey(), windows.Grace(0).EmitOnClose()))
 
 	report("paid", streams.Join(
 		streams.SelectKey(orders, orderID).WithCodecs(text, text),

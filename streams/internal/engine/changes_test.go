@@ -141,7 +141,7 @@ func renamedRepartition(f *fixture) {
 func windowSize(f *fixture) {
 	windows := func(years time.Duration, reason string) *streams.Topology {
 		t := streams.NewTopology("app")
-		size := streams.TumblingWindows(years * 365 * 24 * time.Hour)
+		size := streams.TumblingWindows(years * 365 * 24 * time.Hour).Grace(0)
 		counts := streams.WindowedBy(from(t, "lines").GroupByKey(), size).Count("w").ToStream()
 		key := func(w streams.Windowed[string], _ int64) string { return w.Key }
 		streams.SelectKey(counts, key).To("out", streams.String, streams.Decimal)

@@ -137,7 +137,8 @@ func futureTimestamp(f *fixture) {
 			}))
 	}
 	t := streams.NewTopology("app")
-	streams.WindowedBy(years(t).GroupByKey(), streams.TumblingWindows(time.Hour)).Count("hourly")
+	hours := streams.TumblingWindows(time.Hour).Grace(0)
+	streams.WindowedBy(years(t).GroupByKey(), hours).Count("hourly")
 	in := f.start(t, streams.Config{})
 	in.awaitLog("does not advance stream time")
 	in.awaitLog("event_time=2200-01-01")

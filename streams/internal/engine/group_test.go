@@ -224,7 +224,7 @@ func idleAdvance(f *fixture) {
 	t.AdvanceWhenIdle(size)
 	line := func(_, line string) string { return line }
 	grouped := streams.GroupBy(from(t, "lines"), "lines", line, streams.String, streams.String)
-	streams.WindowedBy(grouped, streams.TumblingWindows(size).EmitOnClose()).Count("counts").
+	streams.WindowedBy(grouped, streams.TumblingWindows(size).Grace(0).EmitOnClose()).Count("counts").
 		ToStream().To("out", streams.TimeWindowed(streams.String, size), streams.Decimal)
 	f.write(1)
 	f.start(t, streams.Config{})

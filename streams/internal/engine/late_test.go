@@ -15,11 +15,13 @@ func TestOnlyDroppedLateRecordsCauseAWarning(t *testing.T) {
 	run := func(kept bool) func(*fixture) {
 		return func(f *fixture) {
 			for _, age := range []time.Duration{0, time.Hour} {
-				r := &kgo.Record{Topic: "lines", Key: []byte("k"), Timestamp: time.Now().Add(-age)}
+				r := &kgo.Record{Topic: "lines", Key: []byte("k"), Value: []byte("v")}
+				r.Timestamp = time.Now().Add(-age)
 				suite.NoError(f, f.client.ProduceSync(f.Context(), r).FirstErr())
 			}
 			t := streams.NewTopology("app")
-			w := streams.WindowedBy(from(t, "lines").GroupByKey(), streams.TumblingWindows(time.Minute))
+			minutes := streams.TumblingWindows(time.Minute).Grace(0)
+			w := streams.WindowedBy(from(t, "lines").GroupByKey(), minutes)
 			w.Count("n")
 			if kept {
 				w.Late("n").To("out", streams.String, streams.String)
@@ -33,4 +35,21 @@ func TestOnlyDroppedLateRecordsCauseAWarning(t *testing.T) {
 		}
 	}
 	scenarios(t, map[string]func(*fixture){"dropped": run(false), "kept": run(true)})
+}
+
+func TestNewWindowsNeedAGrace(t *testing.T) {
+	f := newFixture(t)
+	counting := func(w streams.Windows) *streams.Topology {
+		t := streams.NewTopology("app")
+		streams.WindowedBy(from(t, "lines").GroupByKey(), w).Count("n")
+		return t
+	}
+	minutes := streams.TumblingWindows(time.Minute)
+	f.start(counting(minutes), streams.Config{}).expectError("call Windows.Grace")
+	for _, w := range []streams.Windows{minutes.Grace(0), minutes} {
+		f.produce("lines", "k", "v")
+		in := f.start(counting(w), streams.Config{})
+		f.await("the record", func() bool { return in.Metrics().Processed > 0 })
+		in.stop()
+	}
 }

@@ -126,7 +126,7 @@ func (f *fixture) placeKeys(topic string, partition int32, keys ...string) {
 func countAll(g *streams.Grouped[string, string]) { g.Count("counts") }
 
 func countWindows(g *streams.Grouped[string, string]) {
-	streams.WindowedBy(g, streams.SlidingWindows(time.Hour)).Count("counts")
+	streams.WindowedBy(g, streams.SlidingWindows(time.Hour).Grace(0)).Count("counts")
 }
 
 // The key has a row in one task before the merge exists, and then reaches only the other task.

@@ -129,7 +129,8 @@ func queryOneInstance(f *fixture, partitioner func([]byte, int32) int32) {
 	lines := from(t, "lines")
 	lines.Merge(from(t, "wide"))
 	lines.GroupByKey().Count("counts")
-	streams.WindowedBy(lines.GroupByKey(), streams.SessionWindows(time.Hour)).Count("sessions")
+	streams.WindowedBy(lines.GroupByKey(), streams.SessionWindows(time.Hour).Grace(0)).
+		Count("sessions")
 	keys := f.produceKeys("lines", partitioner)
 	in := f.start(t, streams.Config{})
 	f.await("the input", func() bool { return in.Metrics().Processed == int64(len(keys)) })
@@ -176,7 +177,7 @@ func queryOneStray(f *fixture) {
 		t := streams.NewTopology("app")
 		lines := from(t, "lines").GroupByKey()
 		lines.Count("counts")
-		streams.WindowedBy(lines, streams.SessionWindows(time.Hour)).Count("sessions")
+		streams.WindowedBy(lines, streams.SessionWindows(time.Hour).Grace(0)).Count("sessions")
 		lines.Count("marks").ToStream().To("out", streams.String, streams.Decimal)
 		return t
 	}

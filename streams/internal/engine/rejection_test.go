@@ -304,7 +304,7 @@ func TestRejectedOutputOfEachOperator(t *testing.T) {
 			return padded(s.GroupByKey().Reduce("last", last).Coalesce().ToStream())
 		}),
 		"windows": rejects("out", false, func(s stream) stream {
-			windows := streams.TumblingWindows(time.Second).EmitOnClose()
+			windows := streams.TumblingWindows(time.Second).Grace(0).EmitOnClose()
 			closed := streams.WindowedBy(s.GroupByKey(), windows).Reduce("last", last).ToStream()
 			return streams.SelectKey(padded(closed),
 				func(w streams.Windowed[string], _ string) string { return w.Key })

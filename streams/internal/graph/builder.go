@@ -124,6 +124,7 @@ type Store struct {
 	Format   manifest.Format
 	site     string
 	original *Store // set for a copy; see loop.go
+	noGrace  error  // see LacksGrace
 }
 
 // NewBuilder returns an empty topology.

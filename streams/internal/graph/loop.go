@@ -59,6 +59,9 @@ func (g *Graph) Unsplit() *Graph {
 // The engine and package streamstest both call it, so that a test accepts no more than production.
 func (g *Graph) Deploy(deployed *manifest.Topology) (*Graph, error) {
 	g = g.Continuing(deployed)
+	if err := g.checkGrace(deployed); err != nil {
+		return g, err
+	}
 	return g, g.CheckLoops(deployed)
 }
 

@@ -24,7 +24,7 @@ func merging(kind string, read func(topic string, s *textRecords) *textRecords) 
 	case "aggregate":
 		out = merged.GroupByKey().Reduce("m", add).ToStream().Filter(both)
 	case "windows":
-		windows := streams.WindowedBy(merged.GroupByKey(), streams.TumblingWindows(time.Hour))
+		windows := streams.WindowedBy(merged.GroupByKey(), streams.TumblingWindows(time.Hour).Grace(0))
 		key := func(w streams.Windowed[string], _ string) string { return w.Key }
 		out = streams.SelectKey(windows.Reduce("m", add).ToStream(), key).Filter(both)
 	case "count without codec":

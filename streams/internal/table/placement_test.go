@@ -87,7 +87,8 @@ func joinTopics[K any](t *streams.Topology, kind string, l, r *streams.Stream[K,
 	var out *streams.Stream[K, string]
 	switch kind {
 	case "streams":
-		out = streams.Join(l, r, "j", streams.JoinWindows{After: time.Hour}, concat)
+		within := streams.JoinWindows{After: time.Hour, Grace: streams.NoGrace}
+		out = streams.Join(l, r, "j", within, concat)
 	case "stream-table":
 		out = streams.JoinTable(l, r.ToTable("r"), "j", concat)
 	case "processor":

@@ -12,7 +12,8 @@ import (
 // variant returns the variant of the graph that continues the application's stores. The argument
 // last is nil if there is no manifest.
 func (s Setup) variant(last *manifest.Manifest) (*graph.Graph, error) {
-	if s.Mode == Follow || !s.Graph.HasVariants() {
+	dependsOnDeployment := s.Graph.HasVariants() || s.Graph.LacksGrace()
+	if s.Mode == Follow || !dependsOnDeployment {
 		return s.Graph, nil
 	}
 	if last != nil {

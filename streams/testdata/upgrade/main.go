@@ -88,14 +88,14 @@ func addAggregations(events *stream) {
 	write("count", groups.Count("counts").ToStream())
 	write("last", groups.Reduce("last", last).ToStream())
 
-	tumbling := streams.TumblingWindows(30 * time.Second).EmitOnClose()
+	tumbling := streams.TumblingWindows(30 * time.Second).Grace(0).EmitOnClose()
 	write("window", streams.WindowedBy(events.GroupByKey(), tumbling).Count("windows").ToStream())
 
 	bursts := events.Filter(func(_, value string) bool {
 		round, _ := strconv.Atoi(value)
 		return round%4 != 3
 	})
-	sessions := streams.SessionWindows(15 * time.Second).EmitOnClose()
+	sessions := streams.SessionWindows(15 * time.Second).Grace(0).EmitOnClose()
 	write("session", streams.WindowedBy(bursts.GroupByKey(), sessions).Count("sessions").ToStream())
 }
 

@@ -75,7 +75,7 @@ func TestLateRecordsAreAddedByRollingRestart(t *testing.T) {
 	version := func(withLate bool) func() *streams.Topology {
 		return func() *streams.Topology {
 			t := streams.NewTopology("late")
-			hopping := streams.HoppingWindows(300*ms, 100*ms).EmitOnClose()
+			hopping := streams.HoppingWindows(300*ms, 100*ms).Grace(0).EmitOnClose()
 			windowed := streams.WindowedBy(from(t, "a").GroupByKey(), hopping)
 			windowed.Reduce("sums", sum).ToStream().
 				To("out", streams.WindowedCodec(streams.String, hopping), streams.Decimal)

@@ -61,7 +61,7 @@ func closingCases() []orderCase {
 			return slices.Collect(maps.Values(sums))
 		}},
 		{"unmatched", a, func(t *streams.Topology) stream {
-			within := streams.JoinWindows{After: 100 * ms}
+			within := streams.JoinWindows{After: 100 * ms, Grace: streams.NoGrace}
 			unmatched := streams.LeftJoin(moved(rare(t), "moved"), from(t, "b"), "join", within,
 				func(v int64, _ *int64) int64 { return v })
 			return finalSums(unmatched, "sums", 200*ms)
@@ -74,7 +74,8 @@ func closingCases() []orderCase {
 
 func finalSums(s stream, name string, size time.Duration) stream {
 	grouped := s.WithCodecs(streams.String, streams.Decimal).GroupByKey()
-	sums := streams.WindowedBy(grouped, streams.TumblingWindows(size).EmitOnClose()).Reduce(name, sum)
+	sums := streams.WindowedBy(grouped, streams.TumblingWindows(size).Grace(0).EmitOnClose()).
+		Reduce(name, sum)
 	return streams.SelectKey(sums.ToStream(),
 		func(w streams.Windowed[string], _ int64) string { return w.Key })
 }

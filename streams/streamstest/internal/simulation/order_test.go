@@ -125,7 +125,7 @@ func orderCases() []orderCase {
 		}, lookupModel(ownKey, movedKey, func(count, _ int64) int64 { return count + 1 })},
 		{"regrouped", ab, regroupedSums, regroupedModel},
 		{"stream-join", ab, func(t *streams.Topology) stream {
-			within := streams.JoinWindows{Before: 100 * ms, After: 100 * ms}
+			within := streams.JoinWindows{Before: 100 * ms, After: 100 * ms, Grace: streams.NoGrace}
 			return streams.Join(from(t, "a"), moved(from(t, "b"), "moved"), "join", within, pair)
 		}, streamJoinModel},
 		{"foreign-key", abc, func(t *streams.Topology) stream {
@@ -217,7 +217,8 @@ func ownTableModel(events []event) (out []int64) {
 
 // windowSums has no grace, so any disorder drops records.
 func windowSums(s stream) stream {
-	sums := streams.WindowedBy(s.GroupByKey(), streams.TumblingWindows(200*ms)).Reduce("sums", sum)
+	sums := streams.WindowedBy(s.GroupByKey(), streams.TumblingWindows(200*ms).Grace(0)).
+		Reduce("sums", sum)
 	return streams.SelectKey(sums.ToStream(),
 		func(w streams.Windowed[string], _ int64) string { return w.Key })
 }

@@ -248,7 +248,7 @@ func failing(t *streams.Topology) {
 	}
 	in := batches(t, streams.From(t, "a", streams.String, faultyCodec{streams.Decimal}))
 	grouped := in.WithCodecs(streams.String, streams.Decimal).GroupByKey()
-	closed := streams.WindowedBy(grouped, streams.TumblingWindows(200*ms).EmitOnClose())
+	closed := streams.WindowedBy(grouped, streams.TumblingWindows(200*ms).Grace(0).EmitOnClose())
 	streams.TryMapValues(closed.Reduce("windows", sum).ToStream(), fail).
 		To("out", streams.SessionWindowed(streams.String), streams.Decimal)
 	to(streams.TryMapValues(grouped.Reduce("sums", sum).Coalesce().ToStream(), fail), "out")
