@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/extension"
+	"odradek/connect/internal/transform"
 	"odradek/internal/base/wait"
 )
 
@@ -151,7 +152,11 @@ func (s *sink) addRanges(p *partition, ends ...int64) error {
 }
 
 func (s *sink) add(ctx context.Context, p *partition, record *connect.SinkRecord) error {
+	truncates := transform.IsTruncate(&record.Record)
 	if record.Value.Data == nil {
+		if truncates && s.onNull != "delete" {
+			return nil
+		}
 		switch s.onNull {
 		case "ignore":
 			return nil
@@ -163,6 +168,9 @@ func (s *sink) add(ctx context.Context, p *partition, record *connect.SinkRecord
 		}
 	}
 	it, err := s.encode(record)
+	if err != nil && truncates {
+		err = transform.ExplainTruncate(err)
+	}
 	if err != nil {
 		return s.rejectUnsent(ctx, p, record, err)
 	}

@@ -13,7 +13,9 @@ import (
 	"unique"
 
 	"odradek/connect"
+	"odradek/connect/data"
 	"odradek/connect/internal/temporal"
+	"odradek/connect/internal/transform"
 )
 
 // These limits keep an object key within S3's 1,024 bytes, even with the longest file name.
@@ -182,10 +184,11 @@ func (n *naming) place(r *connect.SinkRecord, now time.Time) (
 	d directory, at time.Time, err error,
 ) {
 	d = directory{topic: r.Topic, tombstones: r.Value.Data == nil}
+	truncates := transform.IsTruncate(&r.Record) // it has no row with a time or a field
 	switch {
 	case n.extractor == "Wallclock":
 		at = now
-	case n.extractor == "Record" || d.tombstones:
+	case n.extractor == "Record" || d.tombstones || truncates:
 		at = r.Time
 	default:
 		at, err = fieldTime(r.Value, n.timeField)
@@ -196,6 +199,9 @@ func (n *naming) place(r *connect.SinkRecord, now time.Time) (
 		d.path = n.tombstones
 	case n.fields != nil:
 		d.path, err = fieldPath(r.Value, n.fields)
+		if err != nil && truncates { // without a schema
+			d.path, err = fieldPath(data.Value{}, n.fields)
+		}
 	default:
 		d.period = n.periodStart(at, n.period)
 	}

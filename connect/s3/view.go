@@ -9,6 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
+	"odradek/connect/internal/transform"
 )
 
 var formatClasses = classNames("io.confluent.connect.s3.format.",
@@ -45,7 +46,7 @@ func newViews(c connect.Config) ([]view, error) {
 				"keys, ByteArrayFormat; Confluent's default, AvroFormat, is not supported")
 		}
 		if v.extension = "." + part + v.Extension(); part == "keys" {
-			v.name, v.extract = "key", keyExtractor(class == "ParquetFormat")
+			v.name, v.extract = "key", keyExtractor(class)
 		}
 		views = append(views, v)
 	}
@@ -85,21 +86,26 @@ func newFormat(c connect.Config, class string) objectFormat {
 }
 
 // keyExtractor returns a function that extracts the key, optionally as the only field of a struct.
-func keyExtractor(enveloped bool) func(*connect.SinkRecord) data.Value {
+func keyExtractor(class string) func(*connect.SinkRecord) data.Value {
 	var envelope *data.Schema
 	return func(r *connect.SinkRecord) data.Value {
-		if !enveloped || r.Key.Schema == nil {
-			return r.Key
+		key := r.Key
+		if class != "JsonFormat" && transform.IsTruncate(&r.Record) {
+			key = emptyKey // the other formats cannot hold a null without a schema
 		}
-		if envelope == nil || envelope.Fields[0].Schema != r.Key.Schema {
+		if class != "ParquetFormat" || key.Schema == nil {
+			return key
+		}
+		if envelope == nil || envelope.Fields[0].Schema != key.Schema {
 			envelope = &data.Schema{Type: data.TypeStruct, Name: "RecordKey",
-				Fields: []data.Field{{Name: "key", Schema: r.Key.Schema}}}
+				Fields: []data.Field{{Name: "key", Schema: key.Schema}}}
 		}
-		return structOf(envelope, r.Key.Data)
+		return structOf(envelope, key.Data)
 	}
 }
 
 var (
+	emptyKey     = data.Value{Schema: &data.Schema{Type: data.TypeString}, Data: ""}
 	headerSchema = &data.Schema{Type: data.TypeStruct, Fields: []data.Field{
 		{Name: "key", Schema: &data.Schema{Type: data.TypeString}},
 		{Name: "value", Schema: &data.Schema{Type: data.TypeString, Optional: true}}}}

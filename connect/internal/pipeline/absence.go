@@ -172,7 +172,7 @@ func (p *Pipeline) sample(
 		if schema.Outage(err) {
 			return false, err
 		}
-		keep := err == nil
+		keep := err == nil && !transform.IsTruncate(&r.Record)
 		for j := 0; j < i && keep; j++ {
 			keep, err = p.steps[j].run(&r.Record, o.Offset)
 			_, isWarning := err.(transform.Warning)

@@ -64,6 +64,7 @@ func parse(plugin connect.Plugin, values map[string]string) *parser {
 		p.report("header.converter", err.Error())
 	}
 	p.transforms()
+	p.pipeline.appliesTruncates = plugin.Name == postgresSink || plugin.Name == "http-sink"
 	if p.isSink && plugin.Name != postgresSink {
 		omitUnreadNotes(p.pipeline.steps)
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 	"odradek/connect/internal/transform"
 	"odradek/internal/schema"
 )
@@ -30,6 +31,8 @@ type Pipeline struct {
 	fillers    transform.FillerRemover
 	steps      []step
 	origin     connect.Origin // of a source's current record
+	// appliesTruncates is set for a sink that can tell an unwrapped truncate event from a tombstone.
+	appliesTruncates bool
 }
 
 // Error is the failure of one stage for one record.
@@ -109,21 +112,32 @@ func (p *Pipeline) Decode(ctx context.Context, r *connect.SinkRecord) (keep bool
 	if err := p.convert(ctx, r); err != nil {
 		return false, err
 	}
-	return p.transform(ctx, &r.Record, &r.Origin)
+	keep, err = p.transform(ctx, &r.Record, &r.Origin)
+	if r.Value.Data == nil && !p.appliesTruncates && transform.IsTruncate(&r.Record) {
+		return false, err
+	}
+	return keep, err
 }
 
 func (p *Pipeline) convert(ctx context.Context, r *connect.SinkRecord) (err error) {
 	o := &r.Origin
 	r.Record = connect.Record{Topic: o.Topic, Partition: o.Partition, HasPartition: true,
 		Headers: o.Headers, Time: o.Time}
-	if r.Key, err = p.key.decode(ctx, o, o.Key); err != nil {
-		return &Error{p.key.stage, p.key.class, p.key.explain(o, o.Key, err)}
+	key, value := o.Key, o.Value
+	if len(key) == 0 && exact.HasTruncate(o.Headers) { // in a compacted topic, empty stands for null
+		key = nil
+		if len(value) == 0 {
+			value = nil
+		}
 	}
-	if r.Value, err = p.value.decode(ctx, o, o.Value); err != nil {
-		return &Error{p.value.stage, p.value.class, p.value.explain(o, o.Value, err)}
+	if r.Key, err = p.key.decode(ctx, o, key); err != nil {
+		return &Error{p.key.stage, p.key.class, p.key.explain(o, key, err)}
 	}
-	p.checkFirstString(&p.key, o, o.Key)
-	p.checkFirstString(&p.value, o, o.Value)
+	if r.Value, err = p.value.decode(ctx, o, value); err != nil {
+		return &Error{p.value.stage, p.value.class, p.value.explain(o, value, err)}
+	}
+	p.checkFirstString(&p.key, o, key)
+	p.checkFirstString(&p.value, o, value)
 	if p.value.remote != nil {
 		p.fillers.Apply(&r.Record)
 	}
@@ -135,10 +149,17 @@ func (p *Pipeline) transform(
 ) (bool, error) {
 	changesKey := len(p.steps) > 1 && transform.ChangesKey(r)
 	var applied transform.Chain // only with changesKey
+	truncates := len(p.steps) > 0 && transform.IsTruncate(r)
 	for i := range p.steps {
 		s := &p.steps[i]
+		if truncates && transform.SparesTruncate(s.class, r) {
+			continue
+		}
 		keep := false
-		err := p.checkRequired(ctx, i, r, o)
+		var err error
+		if !truncates {
+			err = p.checkRequired(ctx, i, r, o)
+		}
 		if err == nil && changesKey && s.selects(r, o.Offset) {
 			applied = append(applied, s.link())
 		}
@@ -148,6 +169,9 @@ func (p *Pipeline) transform(
 		if warning, ok := err.(transform.Warning); ok {
 			p.warn(s, warning, r.Topic)
 			err = nil
+		}
+		if err != nil && truncates {
+			err = transform.ExplainTruncate(err)
 		}
 		if err != nil {
 			return false, &Error{"TRANSFORMATION", s.class, fmt.Errorf("%s: %w", s.alias, err)}

@@ -182,7 +182,7 @@ func TestDroppedEventsAreReported(t *testing.T) {
 		"transforms=t; transforms.t.type=UnwrapFromEnvelope"), nil)).New()
 	var log suite.Log
 	p.Logger = slog.New(slog.NewTextHandler(&log, nil))
-	for op, want := range map[string]string{"d": "dropping deletes", "t": "dropping truncate"} {
+	for op, want := range map[string]string{"d": "dropping deletes", "t": "dropping deletes"} {
 		event := fmt.Appendf(nil, `{"op":%q,"source":{},"after":null}`, op)
 		r := connect.SinkRecord{Origin: connect.Origin{Value: event}}
 		kept := suite.Must(p.Decode(t.Context(), &r))

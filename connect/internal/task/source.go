@@ -197,6 +197,9 @@ func (s *sourceSession) send(b *sourceBatch) error {
 		s.logRejection(rejected)
 	}
 	s.routes.choosePartitions(b.records)
+	if err := s.routes.fitTruncates(b.records); err != nil {
+		return err
+	}
 	now := s.gateway.Now().UnixMilli()
 	for i := range b.records {
 		r := &b.records[i]

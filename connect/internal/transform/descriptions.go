@@ -9,8 +9,11 @@ func (c Class) Doc() string {
 }
 
 const unwrapDescription = "Replaces a Debezium change event, with or without a schema, with its " +
-	"row. It drops truncates, with a warning. Unlike in Java, a delete becomes a null value rather " +
-	"than an envelope with a null payload, and adding a field that the schema lacks is an error. " +
+	"row. Unlike in Java, a delete becomes a null value rather than an envelope with a null " +
+	"payload, and adding a field that the schema lacks is an error. Unless deletes are dropped, a " +
+	"truncate becomes a record with no key, no value and the header __odradek.truncate. Only the " +
+	"PostgreSQL sink applies that, and other sinks skip it. If a sink's transform rewrites deletes, " +
+	"the value is a deleted row of nulls instead, which they write. " +
 	"UnwrapFromEnvelope is the older name. It drops deletes, with a warning, unless you set " +
 	"delete.tombstone.handling.mode."
 

@@ -116,9 +116,9 @@ func isChangeEvent(v data.Value) bool {
 	return hasOp && hasSource && hasAfter
 }
 
-func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
+func (u *unwrapper) apply(r *connect.Record, offset int64) (_ bool, err error) {
 	event := r.Value
-	if event.Data == nil {
+	if event.Data == nil && !IsTruncate(r) {
 		for _, header := range u.headers {
 			if header.field == "op" {
 				addHeader(r, header.name, []byte("d"))
@@ -134,7 +134,7 @@ func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
 	deleted := row.Data == nil
 	if deleted {
 		if op, _ := event.Field("op"); op.Data == "t" {
-			return false, Warning("dropping truncate events, which have no row")
+			return u.unwrapTruncate(r, offset != connect.NoOffset)
 		}
 		if u.dropDeletes {
 			return false, u.onDrop

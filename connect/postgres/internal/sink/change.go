@@ -63,6 +63,9 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 		c.source, _ = row.Field("source")
 		row, _ = row.Field("after")
 	}
+	if !enveloped && exact.HasTruncate(r.Headers) {
+		return c.parseUnwrappedTruncate(r, o)
+	}
 	// A tombstone has no "source" field, so it is skipped if the table name depends on that field. The
 	// delete event before it has already deleted the row.
 	tombstone, format := r.Value.Data == nil, o.formatOf(r.Topic)

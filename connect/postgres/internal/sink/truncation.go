@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/exact"
 )
 
 // A truncate event is in one partition, but concerns the rows of all. With truncate.enabled, each
@@ -60,7 +62,7 @@ type eventTime [3]int64
 func (w *writer) eventTime(r *connect.SinkRecord) eventTime {
 	m := w.change.moment()
 	field, _ := r.Value.Field("ts_ms")
-	if millis, ok := field.Data.(int64); ok {
+	if millis, ok := field.Data.(int64); ok && w.change.op != "" {
 		m[0] = millis
 	}
 	field, _ = w.change.source.Field("ts_ms")
@@ -81,6 +83,27 @@ func (f *frontier) obsoletes(t eventTime) bool {
 		return false
 	}
 	return t[1] <= truncated[1] || (t[2] > 0 && t[2] < truncated[2])
+}
+
+// parseUnwrappedTruncate interprets a truncate event that has lost its envelope. Unwrapped rows do
+// not name their source table, so only the topic's name shows that they all have the same.
+func (c *change) parseUnwrappedTruncate(r *connect.SinkRecord, o *options) (err error) {
+	if !o.truncates {
+		c.action = skip
+		return nil
+	}
+	table := string(findHeader(r, exact.Truncate).Value)
+	ownTopic := table != "" && strings.HasSuffix("."+r.Origin.Topic, "."+table)
+	if !ownTopic && !o.merges {
+		return errors.New("an unwrapped truncate event could also delete rows of other source " +
+			"tables, or rows that are marked as deleted; set truncate.enabled=false to skip the event, " +
+			"or table.merging.enabled=true to apply it")
+	}
+	c.action = truncateTable
+	c.captured = true
+	c.time = r.Origin.Time.UnixMilli()
+	c.origin, err = o.formatOf(r.Topic).origin(r.Topic, c.source)
+	return err
 }
 
 // order advances the frontier to the current change, unless a truncate has made it obsolete.

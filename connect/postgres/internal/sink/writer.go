@@ -162,7 +162,7 @@ func (w *writer) writeOnce(ctx context.Context, r *connect.SinkRecord) error {
 	if err != nil {
 		return err
 	}
-	if w.truncates && c.op != "" && c.action != deleteRow {
+	if w.truncates && c.captured && c.action != deleteRow {
 		if obsolete, err := w.order(ctx, route, r); err != nil || obsolete {
 			return err
 		}

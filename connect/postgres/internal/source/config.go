@@ -77,7 +77,9 @@ func (p *parser) connection() connection.Options {
 }
 
 func (p *parser) events() event.Options {
-	skips := func(op string) bool { return slices.Contains(p.List("skipped.operations"), op) }
+	skips := func(op string) bool {
+		return p.Has("skipped.operations") && slices.Contains(p.List("skipped.operations"), op)
+	}
 	o := event.Options{
 		Prefix:         topicPrefix(p.Config),
 		Database:       p.String("database.dbname"),
@@ -102,9 +104,8 @@ func (p *parser) events() event.Options {
 	if p.Bool("provide.transaction.metadata") {
 		o.TransactionTopic = p.transactionTopic(o.Prefix)
 	}
-	if p.Has("truncate.handling.mode") {
-		o.Skipped.Truncate = p.String("truncate.handling.mode") == "skip" && !skips("none") ||
-			p.Has("skipped.operations") && skips("t")
+	if p.String("truncate.handling.mode") == "skip" && !skips("none") {
+		o.Skipped.Truncate = true
 	}
 	p.require(!skips("none") || o.Skipped == event.Skipped{}, "skipped.operations",
 		"none cannot be combined with an operation")

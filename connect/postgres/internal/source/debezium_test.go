@@ -30,6 +30,7 @@ func TestEventsEqualDebeziums(t *testing.T) {
 	for name, settings := range cases {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t, string(recording(t, "setup.sql")))
+			h.set("skipped.operations=t") // Debezium's default
 			maps.Copy(h.settings, settings)
 			h.set("hiding.clear.keys.list=.*") // as in Debezium
 			h.open()
@@ -50,6 +51,7 @@ func TestEventsEqualDebeziums(t *testing.T) {
 				want := h.parse(lines[i])
 				applyKnownDifferences(want)
 				delete(got[i], exact.Header)
+				delete(got[i], exact.Truncate)
 				if diff := cmp.Diff(maskVolatile(want), maskVolatile(got[i])); diff != "" {
 					t.Errorf("line %d: -Debezium +got:\n%s", i+1, diff)
 				}

@@ -181,7 +181,7 @@ func (s *source) gapError(gap string, slot catalog.Slot) error {
 		s.position.lsn, gap, remedy))
 }
 
-// checkPublication halts if the publication is not that of the offset, or has lost an operation. It
+// checkPublication halts if the publication is not that of the offset, or lacks an operation. It
 // reports whether its options have been changed and reverted since the last check.
 func (s *source) checkPublication(p catalog.Publication) (reverted bool, _ error) {
 	o := &s.origin
@@ -197,11 +197,12 @@ func (s *source) checkPublication(p catalog.Publication) (reverted bool, _ error
 		if skipped || strings.Contains(p.Operations, op) {
 			continue
 		}
-		if strings.Contains(o.operations, op) {
-			return false, connect.Halt(fmt.Errorf("publication %q no longer publishes %s; run ALTER "+
+		// A connector that has always run without the operation continues.
+		if s.position.lsn == 0 || strings.Contains(o.operations, op) {
+			return false, connect.Halt(fmt.Errorf("publication %q does not publish %s; run ALTER "+
 				"PUBLICATION %s SET (publish = '%s') or add %s to skipped.operations, and restart the "+
 				"connector", s.publication, catalog.OperationNames(op),
-				connection.Quote(s.publication), catalog.OperationNames(o.operations), op))
+				connection.Quote(s.publication), catalog.OperationNames("cudt"), op))
 		}
 		s.warnOnce("the publication omits an operation that skipped.operations does not list",
 			"publication", s.publication, "operation", catalog.OperationNames(op))

@@ -146,12 +146,25 @@ func TestChangeWithoutAPublicationHalts(t *testing.T) {
 	h.expect("items r {id:1,v:null}")
 }
 
+func TestPublicationWithoutTruncatesHaltsOnlyANewConnector(t *testing.T) {
+	h := newHarness(t, createItems+
+		"CREATE PUBLICATION dbz_publication FOR TABLE items WITH (publish = 'insert, update, delete')")
+	h.halts(h.tryOpen(), "does not publish truncate")
+	h.equal(h.slotHas("true"), false)
+	h.open("skipped.operations=t") // the default of release 0.6
+	h.expectQuiet()
+	delete(h.settings, "skipped.operations")
+	h.open()
+	h.sql("INSERT INTO items VALUES (1)")
+	h.expect("items c {id:1,v:null}")
+}
+
 func TestNarrowedPublicationIsNoticedAndRepaired(t *testing.T) {
 	h := started(t, createItems+"CREATE PUBLICATION dbz_publication FOR TABLE items")
 	h.sql("ALTER PUBLICATION dbz_publication SET (publish = 'update'); INSERT INTO items VALUES (1)")
-	h.halts(h.source.survey(h.ctx), "no longer publishes insert")
+	h.halts(h.source.survey(h.ctx), "does not publish insert")
 	err := h.tryOpen()
-	h.halts(err, "no longer publishes insert")
+	h.halts(err, "does not publish insert")
 	h.sql(regexp.MustCompile(`ALTER.*\)`).FindString(err.Error()))
 	h.open()
 	h.expect("items r {id:1,v:null}")

@@ -65,7 +65,7 @@ var eventSettings = []connect.Setting{
 			"named exactly stops if it lacks one of them."},
 	{Name: "tombstones.on.delete", Type: connect.Boolean, Default: "true",
 		Doc: "Whether a tombstone follows each delete event."},
-	{Name: "skipped.operations", Type: connect.List, Default: "t",
+	{Name: "skipped.operations", Type: connect.List, Default: "none",
 		Values: []string{"c", "u", "d", "t", "none"},
 		Doc: "The operations that yield no events: inserts (c), updates (u), deletes (d) or " +
 			"truncates (t). If truncates are sent, one also precedes the snapshot of a table that " +
@@ -73,7 +73,7 @@ var eventSettings = []connect.Setting{
 			"counted."},
 	{Name: "extended.headers.enabled", Type: connect.Boolean, Default: "true",
 		Doc: "Whether records have the __debezium.context headers."},
-	choice("truncate.handling.mode", "The older form of t in skipped.operations.", "skip", "include"),
+	choice("truncate.handling.mode", "The older form of t in skipped.operations.", "include", "skip"),
 	{Name: "skip.messages.without.change", Type: connect.Boolean, Default: "false",
 		Doc: "Whether to skip updates that change no captured column. Needs REPLICA IDENTITY FULL."},
 	{Name: "provide.transaction.metadata", Type: connect.Boolean, Default: "false",

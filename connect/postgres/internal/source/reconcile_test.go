@@ -62,7 +62,7 @@ func TestMigrations(t *testing.T) {
 				settings = append(settings, "publish.via.partition.root=true")
 				rename = strings.NewReplacer("two", "parts", "six", "parts")
 			}
-			h := started(t, createParts, append(settings, "skipped.operations=none")...)
+			h := started(t, createParts, settings...)
 			for _, step := range steps {
 				if h.sql(step.sql); mode == "down" {
 					h.open()
@@ -78,7 +78,7 @@ func TestMigrations(t *testing.T) {
 }
 
 func TestReplacedTableWithoutATruncateEventIsALoss(t *testing.T) {
-	h := started(t, threeItems)
+	h := started(t, threeItems, "skipped.operations=t")
 	h.sql("DROP TABLE items;" + createItems + "INSERT INTO items VALUES (1, 'a')")
 	h.expect("items c {id:1,v:a}")
 	h.contains(h.log, "data was lost")

@@ -94,6 +94,23 @@ func TestSkippedOperationsAndMessagePrefixes(t *testing.T) {
 	h.expect("items u {id:1,v:a}", "items t null", "other t null")
 }
 
+func TestTruncateIsSentByDefaultWithATimestampOfItsOwn(t *testing.T) {
+	h := started(t, createItems)
+	h.sql("INSERT INTO items VALUES (1); TRUNCATE items; INSERT INTO items VALUES (2)")
+	var got []string
+	var previous int64
+	h.drain(func(r connect.Record) {
+		got = append(got, h.summary(r))
+		h.equal(r.Time.UnixMilli() > previous, true)
+		previous = r.Time.UnixMilli()
+	})
+	h.equal(got, []string{"items c {id:1,v:null}", "items t null", "items c {id:2,v:null}"})
+
+	h.open("truncate.handling.mode=skip")
+	h.sql("TRUNCATE items")
+	h.expect()
+}
+
 func TestSourceBlockDescribesTheTransaction(t *testing.T) {
 	h := newHarness(t, createItems+"SELECT pg_replication_origin_create('@')")
 	h.open("extended.headers.enabled=false")

@@ -49,6 +49,7 @@ type Builder struct {
 
 	tally tally
 
+	timestamp              time.Time // of the records; zero before the batch's first change
 	now, committed         instant
 	xid, origin, originLSN any
 	previousCommit, lsn    replication.LSN
@@ -84,6 +85,7 @@ func NewBuilder(o Options) *Builder {
 func (b *Builder) Reset() {
 	clear(b.Records)
 	b.Records, b.lsns = b.Records[:0], b.lsns[:0]
+	b.timestamp = time.Time{}
 	b.values.reset()
 	b.structs.reset()
 	b.paths.reset()
@@ -118,8 +120,8 @@ func (b *Builder) Commit(end replication.LSN) {
 
 // start prepares for the events of one change.
 func (b *Builder) start(lsn replication.LSN, columns int) {
-	if len(b.Records) == 0 {
-		b.now = instantOf(time.Now())
+	if len(b.Records) == 0 || b.timestamp.IsZero() {
+		b.readClock()
 	}
 	b.appearances = append(b.appearances[:0], make([]byte, columns)...)
 	b.losses = b.losses[:0]
@@ -132,6 +134,11 @@ func (b *Builder) start(lsn replication.LSN, columns int) {
 	}
 	text = append(appendQuoted(append(text, ','), lsn), ']')
 	b.lsn, b.lsnValue, b.sequence = lsn, int64(lsn), string(text)
+}
+
+func (b *Builder) readClock() {
+	b.timestamp = time.Now()
+	b.now = instantOf(b.timestamp)
 }
 
 func appendQuoted(text []byte, lsn replication.LSN) []byte {
@@ -171,6 +178,6 @@ func (b *Builder) newValue(schema *data.Schema, values ...any) data.Value {
 
 func (b *Builder) add(topic string, key, value data.Value, headers []connect.Header) {
 	b.Records = append(b.Records,
-		connect.Record{Topic: topic, Key: key, Value: value, Headers: headers})
+		connect.Record{Topic: topic, Key: key, Value: value, Headers: headers, Time: b.timestamp})
 	b.lsns = append(b.lsns, b.lsn)
 }

@@ -1,6 +1,8 @@
 package event
 
 import (
+	"time"
+
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
@@ -57,9 +59,21 @@ func (b *Builder) Change(t *Table, m *replication.Message) error {
 		}
 		b.delete(t, row, b.headers)
 	case m.Kind == replication.Truncate && !b.Skipped.Truncate:
-		b.addEvent(t, "t", streamed, nil, nil, b.headers)
+		b.truncate(t)
 	}
 	return nil
+}
+
+// truncate gives the event a millisecond of its own. It is in one partition, and a sink orders it
+// against the unwrapped rows of the others by the records' timestamps.
+func (b *Builder) truncate(t *Table) {
+	headers := append([]connect.Header{{Key: exact.Truncate, Value: []byte(t.Name.String())}},
+		b.headers...)
+	time.Sleep(time.Millisecond)
+	b.readClock()
+	b.addEvent(t, "t", streamed, nil, nil, headers)
+	time.Sleep(time.Millisecond)
+	b.readClock()
 }
 
 func (b *Builder) create(t *Table, row []any, headers []connect.Header) {
