@@ -48,7 +48,8 @@ type SinkOffset struct {
 	// records. Commits ignore it.
 	Ancestry *Ancestry
 	// InDoubtEnd is positive for Resume if a recovery of __consumer_offsets may have lost later
-	// commits. The target may then have any record before that offset. Commits ignore it.
+	// commits, or the offsets have expired. The target may then have any record before that offset.
+	// Commits ignore it.
 	InDoubtEnd int64
 }
 

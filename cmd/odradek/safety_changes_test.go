@@ -72,6 +72,8 @@ var connectChanges = []guardedChange{
 	{"connect create DIR/1.properties --update API", "", "connect config in API"},
 	{"connect offsets alter in DIR/offsets API", "connector in", "connect offsets show in API"},
 	{"connect offsets reset in API", "connector in", "connect offsets show in API"},
+	{"connect create DIR/out.properties --stopped API", "", "connect config out API"},
+	{"connect offsets skip out c API", "topic c", "connect offsets show out API"},
 	{"connect delete in API", "connector in", "connect config in API"},
 }
 
@@ -82,6 +84,8 @@ func TestGuardedChangesOnAWorker(t *testing.T) {
 	appendText(t, dir, "in", "one\ntwo\n")
 	appendText(t, dir, "1.properties", connector+"a\ntasks.max=1")
 	appendText(t, dir, "2.properties", connector+"b")
+	appendText(t, dir, "out.properties", "name=out\nconnector.class=file-sink\nfile=DIR/out\ntopics=c")
+	b.mustRunAll(t, "topics create c")
 	appendText(t, dir, "offsets",
 		`{"offsets":[{"partition":{"filename":"DIR/in"},"offset":{"position":4}}]}`)
 	w := startConnect(t, b, "worker", "--listen", "127.0.0.1:0", "--allow-dir", dir)

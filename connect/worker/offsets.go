@@ -72,7 +72,7 @@ func (o operations) changeOffsets(
 		if err != nil {
 			return err
 		}
-		return c.store.AlterOffsets(name, func(spec herder.Spec) ([]herder.Write, error) {
+		return c.offsetsChanger(changes)(name, func(spec herder.Spec) ([]herder.Write, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
 				return nil, err
@@ -83,6 +83,16 @@ func (o operations) changeOffsets(
 			return nil, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
 		})
 	})
+}
+
+// offsetsChanger returns the store's method for changes, which are nil for a reset.
+func (c *cluster) offsetsChanger(
+	changes []control.Offset,
+) func(string, func(herder.Spec) ([]herder.Write, error)) error {
+	if changes == nil {
+		return c.store.ResetOffsets
+	}
+	return c.store.AlterOffsets
 }
 
 // claimStopped takes a stopped source over, so that a change applies to the offsets that are shown.

@@ -63,7 +63,7 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 		return err
 	}
 	defer c.close()
-	return c.store.AlterOffsets(t.Name, func(herder.Spec) ([]herder.Write, error) {
+	return c.offsetsChanger(changes)(t.Name, func(herder.Spec) ([]herder.Write, error) {
 		if t.stored.Source {
 			return t.worker.sourceOffsetWrites(c, t.parsed, changes)
 		}
@@ -131,7 +131,7 @@ func (t runTarget) check(ctx context.Context, changes []control.Offset) error {
 		if t.byName && (unknown != nil || plugin.AlterSinkOffsets != nil) {
 			return fmt.Errorf("sink %q may also store offsets in its target"+remedy, t.Name)
 		}
-		_, err := t.cluster.parseSinkOffsets(changes)
+		_, err := t.cluster.parseSinkOffsets(t.sinkGroup(), changes)
 		return err
 	case changes == nil:
 		return nil

@@ -15,6 +15,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
+	"odradek/internal/client/connectapi"
 	"odradek/internal/protocol/ancestry"
 )
 
@@ -54,12 +55,15 @@ func (w *Worker) changeSinkOffsets(
 	// A caller that disconnects must not leave the change half done.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), offsetsTimeout)
 	defer cancel()
-	all, err := c.parseSinkOffsets(changes)
+	if err := c.removeTasks(ctx, group, w.config.Group+":"+p.Name+":"); err != nil {
+		return err
+	}
+	all, err := c.parseSinkOffsets(group, changes)
 	if err != nil {
 		return err
 	}
-	if err := c.removeTasks(ctx, group, w.config.Group+":"+p.Name+":"); err != nil {
-		return err
+	if changes != nil && len(all) == 0 {
+		return nil // there is nothing to skip
 	}
 	if alter := p.Plugin.AlterSinkOffsets; alter != nil {
 		if err := p.call(func() error { return alter(ctx, new(w.newTask(p, 0, 1)), all) }); err != nil {
@@ -95,7 +99,12 @@ func (c *cluster) resetSinkOffsets(
 	return c.commitSinkOffsets(ctx, report, group, all)
 }
 
-func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.SinkOffset, err error) {
+func (c *cluster) parseSinkOffsets(
+	group string, changes []control.Offset,
+) (all []connect.SinkOffset, err error) {
+	if len(changes) == 1 && changes[0].Offset[offsetKey] == connectapi.SkipDeleted {
+		return c.skipDeleted(group, changes[0].Partition)
+	}
 	var names []string
 	for _, change := range changes {
 		topic, _ := change.Partition[topicKey].(string)
@@ -123,6 +132,22 @@ func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.Sink
 	return all, err
 }
 
+func (c *cluster) skipDeleted(group string, key map[string]any) ([]connect.SinkOffset, error) {
+	name, _ := key[topicKey].(string)
+	if !topicName.MatchString(name) || len(key) > 1 {
+		return nil, control.Errorf(control.ErrInvalid,
+			"the offset %s needs a valid %s, and no %s", connectapi.SkipDeleted, topicKey, partitionKey)
+	}
+	topics, err := c.gateway.DescribeTopics([]string{name})
+	if err != nil {
+		return nil, err
+	}
+	if topics[0].Partitions == 0 {
+		return nil, control.Errorf(control.ErrInvalid, "topic %s does not exist", name)
+	}
+	return task.SkipDeleted(c.gateway, group, topics[0])
+}
+
 // removeTasks fences the tasks of dead or unreachable workers by removing them from the sink's
 // group. They cannot rejoin: a task first confirms that it is still assigned, and the connector is
 // stopped.
@@ -143,8 +168,8 @@ func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string)
 	return groupError("remove members", group, err, described.Error())
 }
 
-// commitSinkOffsets alters offsets. In a group that has lost commits, it commits NoOffset instead
-// of deleting an offset, which would look like part of the loss.
+// commitSinkOffsets alters offsets. It commits NoOffset instead of deleting an offset, which would
+// look like an expiry or a loss.
 func (c *cluster) commitSinkOffsets(
 	ctx context.Context, report ancestry.Report, group string, all []connect.SinkOffset,
 ) error {
@@ -157,23 +182,15 @@ func (c *cluster) commitSinkOffsets(
 		return err
 	}
 	var commits kadm.Offsets
-	var deletes kadm.TopicsSet
 	for i, o := range all {
 		metadata := task.AlteredMetadata(report, group, topics[i], o.Offset)
-		if o.Offset == connect.NoOffset && metadata == "" {
-			deletes.Add(o.Topic, o.Partition)
-		} else {
-			commits.Add(kadm.Offset{
-				Topic: o.Topic, Partition: o.Partition, At: o.Offset, LeaderEpoch: -1, Metadata: metadata})
-		}
+		commits.Add(kadm.Offset{
+			Topic: o.Topic, Partition: o.Partition, At: o.Offset, LeaderEpoch: -1, Metadata: metadata})
 	}
-	if len(commits) > 0 {
-		if err := c.admin.CommitAllOffsets(ctx, group, commits); err != nil {
-			return fmt.Errorf("commit offsets of group %q: %w", group, err)
-		}
+	if err := c.admin.CommitAllOffsets(ctx, group, commits); err != nil {
+		return fmt.Errorf("commit offsets of group %q: %w", group, err)
 	}
-	deleted, err := c.admin.DeleteOffsets(ctx, group, deletes)
-	return groupError("delete offsets", group, err, deleted.Error())
+	return nil
 }
 
 // groupError returns the first error. It ignores a missing group, because a sink that has never run

@@ -55,23 +55,10 @@ func TestOffsetIsAdoptedAndThenTiedToItsTopic(t *testing.T) {
 	f.recreate("in")
 	f.produce("in", 0, "3", "4", "5")
 	f.commit(stale)
-	f.start(plugin, "topics=in")
+	f.staysHalted("deleted and created again", plugin)
+	f.start(plugin, "topics=in", "consumer.override.auto.offset.reset=earliest")
 	f.expect(flushed, "3", "4", "5")
 	f.equal(f.losses.Load(), "1")
-}
-
-func TestExpiredOffsetsReplayWithAWarning(t *testing.T) {
-	f := newTaskFixture(t, nodetest.Topic("in", 1))
-	plugin, flushed := newChannelSink()
-	f.produce("in", 0, "1")
-	for _, warned := range []string{"false", "true"} {
-		_, stop := f.start(plugin, "topics=in")
-		f.expect(flushed, "1")
-		f.awaitOffset(1)
-		f.equal(stop(), "<nil>")
-		f.equal(f.warned("is read again"), warned)
-		suite.Must(f.admin.DeleteGroup(f.ctx, "connect-c"))
-	}
 }
 
 func TestLatestSkipsOnlyWhatPrecedesTheFirstStart(t *testing.T) {

@@ -57,7 +57,7 @@ func TestSinkFollowsItsTopics(t *testing.T) {
 	plugin, flushed := newChannelSink()
 	f.produce("bin1", 0, "0")
 	f.produce("in1", 0, "1")
-	f.start(plugin, `topics.regex=in\d`)
+	f.start(plugin, `topics.regex=in\d`, "consumer.override.auto.offset.reset=earliest")
 	f.expect(flushed, "1")
 
 	suite.Must(f.admin.CreatePartitions(f.ctx, 1, "in1"))
@@ -119,8 +119,8 @@ func TestHungSinkFailsAndDeletedRecordsFollowTheResetPolicy(t *testing.T) {
 
 	suite.Must(f.admin.DeleteRecords(f.ctx, kadm.Offsets{"in": {0: {Topic: "in", At: 2}}}))
 	wait, _ = f.start(plugin, "topics=in", "consumer.override.auto.offset.reset=none")
-	f.contains(wait(), "in-0: offset out of range")
-	f.start(plugin, "topics=in")
+	f.contains(wait(), "in-0: offsets 1 to 1 were deleted")
+	f.start(plugin, "topics=in", "consumer.override.auto.offset.reset=earliest")
 	f.expect(flushed, "2")
 	f.equal(f.losses.Load(), "1")
 }

@@ -166,7 +166,7 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
 			OffsetTopic: w.config.OffsetTopic, TransactionalID: t.TransactionalID,
 			InstanceID: t.TransactionalID, SessionTimeout: w.config.SessionTimeout,
-			Redact: p.scrubber.Text,
+			Foreground: w.config.foreground, Redact: p.scrubber.Text,
 		})
 	})
 }

@@ -35,8 +35,7 @@ func IsStale(o connect.SinkOffset) bool {
 // MayLackCommits reports whether a restore or a recovery may have lost commits after the group's.
 func MayLackCommits(o connect.SinkOffset) bool { return IsStale(o) || o.InDoubtEnd > 0 }
 
-// HaltRestored stops a topic until an operator sets its offsets. A reset is not a remedy, because
-// it looks like the loss of the offsets in the restore.
+// HaltRestored stops a topic until an operator sets its offsets.
 func HaltRestored(connector string, o connect.SinkOffset, cause string) error {
 	event := fmt.Sprint("was restored up to offset ", RestoredEnd(o))
 	target := "the first restored offset that the target lacks, or else to its restored end"

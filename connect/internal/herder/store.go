@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/connect/internal/control"
+	"odradek/connect/internal/pipeline"
 	"odradek/internal/client/gateway"
 )
 
@@ -79,6 +80,9 @@ func (s *Store) Put(
 					"the group has the maximum of %d connectors; use another group", connectorsMax)
 			}
 			c.Deleted, c.Target, c.TopicsEpoch = false, cmp.Or(initial, control.Running), epoch
+		}
+		if spec.Config[pipeline.GroupSetting] != c.Config[pipeline.GroupSetting] {
+			c.TopicsEpoch = epoch // the sink has read nothing with its new group
 		}
 		if created || !bytes.Equal(encode(spec), encode(c.Spec)) {
 			c.replaceTasks(spec, c.Target, epoch)
@@ -168,6 +172,16 @@ type Write struct {
 // AlterOffsets fences the tasks of a stopped connector and then calls prepare. The records that
 // prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
 func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) error {
+	return s.changeOffsets(name, false, prepare)
+}
+
+// ResetOffsets is like AlterOffsets. It also empties a sink's list of active topics, so that its
+// missing offsets are not taken for expired ones.
+func (s *Store) ResetOffsets(name string, prepare func(Spec) ([]Write, error)) error {
+	return s.changeOffsets(name, true, prepare)
+}
+
+func (s *Store) changeOffsets(name string, reset bool, prepare func(Spec) ([]Write, error)) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
 	}
@@ -192,12 +206,15 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 	if err != nil {
 		return err
 	}
-	return s.update(name, func(c *connector, _ int64) error {
+	return s.update(name, func(c *connector, epoch int64) error {
 		if c.Version != stopped.Version {
 			return control.Errorf(control.ErrConflict, "connector %s was resumed or changed during "+
 				"the request; stop it, check its offsets and retry", name)
 		}
 		c.Unfenced, c.OffsetTopic = 0, identity{}
+		if reset && !c.Source {
+			c.TopicsEpoch = epoch
+		}
 		return nil
 	}, writes)
 }

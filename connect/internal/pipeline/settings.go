@@ -79,12 +79,13 @@ var sinkSettings = []connect.Setting{
 	{Name: GroupSetting, Doc: "The consumer group that stores the offsets, instead of connect-NAME."},
 	{Name: "consumer.override.max.poll.records", Type: connect.Int, Default: "2048",
 		Doc: "The maximum records that are passed to the sink at once."},
-	{Name: "consumer.override.auto.offset.reset", Default: "earliest",
+	{Name: "consumer.override.auto.offset.reset",
 		Values: []string{"earliest", "latest", "none"},
-		Doc: "Where a partition without a valid offset starts; none halts its topic. Added " +
-			"partitions and a recreated topic are read from their first record, even with latest. A " +
-			"loss is counted if retention has passed the offset, or if latest applies after the " +
-			"offsets have expired or were reset."},
+		Doc: "Where a partition without a valid offset starts; none halts its topic. Without this " +
+			"setting, a new sink starts at the first record, and a topic halts if unread records were " +
+			"deleted, it was recreated, or its offsets have expired. With earliest or latest, it " +
+			"continues and counts a loss. Added partitions and a recreated topic are then read from " +
+			"their first record, even with latest."},
 	{Name: "consumer.override.max.poll.interval.ms", Type: connect.Int, Default: "300000",
 		Doc: "How long one write or flush may take before the task fails."},
 	{Name: "errors.deadletterqueue.topic.name",

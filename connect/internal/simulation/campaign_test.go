@@ -28,6 +28,7 @@ func TestCampaign(t *testing.T) {
 		instance.pause.after-confirm instance.pause.before-write instance.crash.after-write
 		operator.PAUSED operator.restart operator.delete operator.seek operator.halt operator.gap
 		operator.delete-topic operator.add-partitions operator.await-start target.restored
+		operator.delete-records operator.deleted-input operator.skip
 		errors.tolerance.none sink.topic-error source.suspended parts.isolated`)...)
 	runSeeds(t, Run, coverageSeedsMin, wanted)
 }

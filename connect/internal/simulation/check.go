@@ -35,7 +35,7 @@ const (
 	ruleOperator = "C-Operator"
 	// Rule C-Progress: Without faults, the connectors catch up, statuses show running tasks and active
 	// topics, and workers stop, each within a minute. Healthy parts catch up while others fail, and a
-	// gap halts its topic.
+	// gap, deleted input or a recreated topic halts its topic until the operator acts.
 	ruleProgress = "C-Progress"
 )
 

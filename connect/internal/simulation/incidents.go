@@ -40,8 +40,10 @@ func (o *owner) checkNotHalted() {
 	}
 }
 
+// isHalted ignores changingTopic, which halts whenever it is recreated.
 func isHalted(t control.Task) bool {
-	return t.Halted || slices.ContainsFunc(t.Parts, func(p control.Part) bool { return p.Halted })
+	halted := func(p control.Part) bool { return p.Halted && p.Name != "topic "+changingTopic }
+	return t.Halted || slices.ContainsFunc(t.Parts, halted)
 }
 
 // halt endangers a connector, leaves it halted for a while, and restarts it.

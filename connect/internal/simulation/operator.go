@@ -72,6 +72,10 @@ func (o *operator) operate() error {
 				o.restore(backup)
 				backup = next
 			}
+		case 9:
+			if !r.latest && r.inputDeleted {
+				o.skipDeleted()
+			}
 		default:
 			o.configure(name)
 		}

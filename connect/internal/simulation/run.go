@@ -41,6 +41,8 @@ type run struct {
 	// The last incarnation of changingTopic, and its records.
 	changing gateway.Topic
 	changed  testbed.Records
+	// inputDeleted is set once that topic or some of its records have been deleted.
+	inputDeleted bool
 
 	// restoreSink is set in a run of sinkRestores, which checks the halts and losses itself.
 	restoreSink func(*owner) connect.Plugin
@@ -69,12 +71,16 @@ func Run(seed uint64, log bool) testbed.Report {
 			r.bed.CreateTopics([]gateway.TopicSpec{{Name: topicName(i), Partitions: partitionCount}})
 		}
 	}
-	applicationDone := r.bed.Spawn("application", r.runApplication)
+	app := &application{operator: &operator{run: r}, next: item{shard: shardCount}}
+	applicationDone := r.bed.Spawn("application", app.main)
 	operatorDone := r.spawnOperator((*operator).operate)
 	r.bed.Run(nil)
 	r.calm = true
 	r.await("the operator's last request has not completed", operatorDone)
 	r.await("the application has not finished", applicationDone)
+	if !r.latest {
+		r.checkDeletedInput(app)
+	}
 	r.runDirected(seed)
 	r.finish()
 	report := r.bed.Close()

@@ -24,8 +24,9 @@ type application struct {
 	next    item
 }
 
-func (r *run) runApplication(g gateway.Gateway) error {
-	a := &application{operator: &operator{run: r, gateway: g}, next: item{shard: shardCount}}
+func (a *application) main(g gateway.Gateway) error {
+	r := a.run
+	a.gateway = g
 	a.create()
 	if r.latest {
 		a.request("await-start", sinkName, a.checkStarted)
@@ -34,9 +35,7 @@ func (r *run) runApplication(g gateway.Gateway) error {
 	for a.produce(); !r.calm; a.produce() {
 		switch a.sleep(testbed.SessionTimeout); r.below(16) {
 		case 0, 1:
-			a.deleted = append(a.deleted, a.topic.ID)
-			a.request("delete-topic", changingTopic, func() error { return g.DeleteTopics(a.deleted) })
-			a.create()
+			a.recreate()
 		case 2, 3:
 			a.addPartition()
 		}
@@ -44,8 +43,14 @@ func (r *run) runApplication(g gateway.Gateway) error {
 	a.addPartition() // only the last incarnation can be checked for skipped records
 	a.produce()
 	a.create()
-	r.changing = a.topic
 	return nil
+}
+
+func (a *application) recreate() {
+	a.inputDeleted = true
+	a.deleted = append(a.deleted, a.topic.ID)
+	a.request("delete-topic", changingTopic, func() error { return a.gateway.DeleteTopics(a.deleted) })
+	a.create()
 }
 
 func (a *application) addPartition() {
@@ -67,6 +72,7 @@ func (a *application) create() {
 			return errNotYet
 		}
 		a.topic = topics[0]
+		a.changing = a.topic
 		return nil
 	})
 }

@@ -111,7 +111,8 @@ func (o *owner) Confirm(clock gateway.Clock) error {
 }
 
 func (o *owner) HaltPart(name, cause string) {
-	if name != "topic "+brokenTopic && o.restoreSink == nil {
+	lacksInput := name == "topic "+changingTopic && o.inputDeleted && !o.latest
+	if name != "topic "+brokenTopic && !lacksInput && o.restoreSink == nil {
 		o.fail(ruleHalt, "%s halted without a danger: %s", name, cause)
 	}
 	o.Task.HaltPart(name, cause)

@@ -38,7 +38,7 @@ type sinkSession struct {
 
 	// stale has the stamp.delivered of the positions that predate a restore, by index.
 	stale     map[int]int64
-	unadopted []string // topics; see adoptRestored
+	unadopted []string // topics; see adoptTopics
 	gaps      map[gateway.TopicPartition]gap
 	marks     map[gateway.TopicPartition]lossMark
 
@@ -165,7 +165,7 @@ func (s *sinkSession) loop() error {
 	for fetchedAt := s.gateway.Now(); ; {
 		if !s.gateway.Now().Before(s.group.discoverAt) {
 			_ = s.group.discover() // after an error, the known topics remain in use
-			s.adoptRestored()
+			s.adoptTopics()
 			s.group.watchLosses()
 		}
 		if status := s.group.member.Status(); status == gateway.Lost {

@@ -41,14 +41,13 @@ func lossesID(report ancestry.Report, group string) uint32 {
 }
 
 // AlteredMetadata returns the metadata of an offset that an operator sets. It shows whether a
-// restore or a recovery has followed, and is empty in a cluster without a store. The topic's other
-// partitions stay in doubt.
+// restore or a recovery has followed, and that NoOffset is deliberate. The topic's other partitions
+// stay in doubt.
 func AlteredMetadata(report ancestry.Report, group string, t gateway.Topic, offset int64) string {
 	mark := lossMark{losses: lossesID(report, group)}
-	if !report.HasStore || offset < 0 {
-		return mark.insert("")
+	if offset >= 0 {
+		mark.partitions = t.Partitions
 	}
-	mark.partitions = t.Partitions
 	return mark.insert(stamp{topicID: t.ID, delivered: altered}.encode(""))
 }
 
@@ -96,8 +95,7 @@ func (m *membership) watchLosses() {
 
 // settleLosses moves the marks from s.committed to s.marks. It commits a new one with each offset
 // that predates a loss, even a missing offset, so that later records are not in doubt.
-// A reset does not cover a missing offset until the sink has run. An offset that expires, or that
-// another tool sets, loses its mark and is in doubt again.
+// An offset that expires, or that another tool sets, loses its mark and is in doubt again.
 func (s *sinkSession) settleLosses() (err error) {
 	// The recovery may have happened while the task was waiting for its offsets.
 	if s.group.losses, err = s.group.describeLosses(); err != nil {

@@ -24,7 +24,7 @@ import (
 // group nor the target has an offset.
 //
 // These rules cover every restored topic of a connector that is older than the restore, even one
-// that it subscribes to later (see usedID). Resetting the active topics makes such a topic new.
+// that it subscribes to later (see usedID). Resetting the offsets makes such a topic new.
 
 // describeAncestry updates m.ancestries. It waits briefly and returns false if the task must not
 // join its group yet: a restore has still to commit the offsets, or the brokers disagree on an ID.
@@ -59,7 +59,10 @@ func (m *membership) describeAncestry() (ready bool, err error) {
 
 // newPosition returns a position in p with the topic's identity, but without an offset.
 func (m *membership) newPosition(p gateway.TopicPartition) connect.SinkOffset {
-	topic := m.ancestries[p.Topic]
+	return positionIn(m.ancestries[p.Topic], p)
+}
+
+func positionIn(topic ancestry.Topic, p gateway.TopicPartition) connect.SinkOffset {
 	o := connect.SinkOffset{
 		TopicPartition: connect.TopicPartition(p), TopicID: topic.ID, Offset: connect.NoOffset}
 	var ancestors []connect.Ancestor
@@ -198,7 +201,7 @@ func (s *sinkSession) commitPositions(indexes []int) error {
 func (s *sinkSession) checkRestoredStart(i int, logStart int64) error {
 	o := s.positions[i]
 	// With latest, even a sink that detects repeated records does not know where it began.
-	latest := s.Spec.Common.String(resetSetting) == "latest"
+	latest := s.resetPolicy() == "latest"
 	if latest && logStart < o.InDoubtEnd {
 		return extension.HaltRestored(s.Task.Connector, o, "the group has no offset in it")
 	}
@@ -232,19 +235,22 @@ func (s *sinkSession) reportRestored(topic string) {
 	}
 }
 
-// useTopic marks a topic as active. It keeps the ID of a topic that awaits adoptRestored.
+// useTopic marks a topic as active, unless it must await adoptTopics.
 func (s *sinkSession) useTopic(name string) {
-	if !slices.Contains(s.unadopted, name) {
-		s.Owner.UseTopic(s.group.topic(name))
+	switch topic := s.group.topic(name); {
+	case slices.Contains(s.unadopted, name):
+	case s.Owner.TopicID(name) == topic.ID:
+		s.Owner.UseTopic(topic)
+	default:
+		s.unadopted = append(s.unadopted, name)
+		s.adoptTopics()
 	}
 }
 
-// adoptRestored stores the new ID of each restored topic whose partitions have offsets in all
-// tasks. Until then, only the old ID distinguishes a lost offset from a first start.
-func (s *sinkSession) adoptRestored() {
-	lost := func(o gateway.Offset) bool {
-		return o.Offset < 0 && s.group.hasRestoredRecords(o.TopicPartition)
-	}
+// adoptTopics stores the ID of each new or restored topic whose partitions have offsets in all
+// tasks. A partition without an offset has therefore lost it, or has been added since.
+func (s *sinkSession) adoptTopics() {
+	lost := func(o gateway.Offset) bool { return o.Offset < 0 }
 	var remaining []string
 	for _, name := range s.unadopted {
 		topic := s.group.topic(name)

@@ -19,7 +19,7 @@ func (s *sinkSession) resume() error {
 	if len(s.partitions) == 0 {
 		return nil
 	}
-	latest := s.Spec.Common.String(resetSetting) == "latest"
+	latest := s.resetPolicy() == "latest"
 	if latest {
 		if err := s.startAtLatest(); err != nil {
 			return err
@@ -28,9 +28,16 @@ func (s *sinkSession) resume() error {
 	if err := s.fetchPositions(); err != nil {
 		return err
 	}
+	expired, err := s.checkActiveTopics()
+	if err != nil {
+		return err
+	}
 	chosen := slices.Clone(s.positions)
-	err := s.call("resuming the sink",
+	err = s.call("resuming the sink",
 		func(ctx context.Context) error { return s.writer.resume(ctx, chosen) })
+	if err == nil {
+		err = s.checkExpired(expired, chosen)
+	}
 	var checked []int
 	if err == nil {
 		checked, err = s.checkRestored(chosen)
@@ -60,10 +67,33 @@ func (s *sinkSession) resume() error {
 			s.Owner.UseTopic(s.group.topic(name)) // startTopic needs the ID, even if no record arrives
 		}
 	}
-	s.adoptRestored()
-	// Commit the starting offsets even if no records arrive, so that a later loss is detected.
 	s.unflushed, s.flushedAt = true, s.gateway.Now()
+	if err := s.commitStarts(); err != nil {
+		return err
+	}
+	s.adoptTopics()
 	return nil
+}
+
+// commitStarts gives each partition an offset before a write can fail, so that a later deletion of
+// its records is detected.
+func (s *sinkSession) commitStarts() error {
+	missing := func() (indexes []int) {
+		for i, o := range s.committed {
+			if o.Offset < 0 {
+				indexes = append(indexes, i)
+			}
+		}
+		return indexes
+	}
+	if len(missing()) == 0 {
+		return nil
+	}
+	// A Checkpointer adds its metadata in the flush, but may omit partitions.
+	if err := s.flush(false); err != nil {
+		return err
+	}
+	return s.commitPositions(missing())
 }
 
 // startAtLatest commits the end offsets of the topics that the connector reads for the first time.
@@ -110,7 +140,7 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 	if known := s.group.usedID(t.Name); differ(known, t.ID) || s.group.appeared(t) {
 		boundary = gateway.LogStartOffset
 	} else if known != [16]byte{} {
-		s.Task.ReportLoss(topicPart+t.Name, errors.New("the offsets have expired or were reset, and "+
+		s.Task.ReportLoss(topicPart+t.Name, errors.New("the offsets have expired or were deleted, and "+
 			resetSetting+"=latest skips any records that had not been consumed"))
 	} else if len(s.group.ancestries[t.Name].Ancestors) > 0 {
 		s.Task.Logger.Warn("a restored topic has no committed offsets, and is read from its end; if "+
@@ -208,21 +238,20 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 	switch {
 	case chosen >= logStart:
 		s.stamps[i].delivered = max(delivered, chosen)
-	case chosen < 0 && s.Spec.Common.String(resetSetting) == "none":
+	case chosen < 0 && s.resetPolicy() == "none":
 		return 0, s.haltPartition(p, "%w or missing", gateway.ErrOffsetOutOfRange)
 	case chosen < 0:
-		if delivered > 0 && logStart > 0 {
-			s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: the target has lost its offset, and "+
-				"the records before offset %d have been deleted", p, logStart))
-		} else if group < 0 {
+		if group < 0 {
 			if err := s.checkRestoredStart(i, logStart); err != nil {
 				return 0, err
 			}
-			s.warnOfReplay(p, logStart)
 		}
+		start := s.firstNeeded(i, logStart)
 		s.stamps[i].delivered = connect.NoOffset
-		return logStart, nil
-	case group < 0 || chosen < delivered || delivered < 0 && chosen < group-1:
+		return start, nil
+	case group < 0:
+		// The group gets the target's offset before the reader fails, as SkipDeleted requires.
+	case chosen < delivered || delivered < 0 && chosen < group-1:
 		// Without a stamp, a single offset is left to the reset policy: it is usually a marker.
 		return 0, s.gapError(p, chosen, logStart)
 	case delivered >= 0:
@@ -231,15 +260,23 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 	return chosen, nil
 }
 
-// warnOfReplay logs that p has no offset, if the connector has read its topic before. Only
-// partition 0 shows that, because any other may be new.
-func (s *sinkSession) warnOfReplay(p gateway.TopicPartition, logStart int64) {
-	known := s.Owner.TopicID(p.Topic)
-	if p.Partition == 0 && known != [16]byte{} && known == s.group.topic(p.Topic).ID {
-		s.Task.Logger.Warn("a topic that was read before has no committed offset, and is read again "+
-			"from its first record; if the offsets have expired, raise offsets.retention.minutes",
-			"partition", p, "offset", logStart)
+// firstNeeded returns where partition i starts if the sink has chosen no offset. An offset before
+// logStart leads to recoverPartition.
+func (s *sinkSession) firstNeeded(i int, logStart int64) int64 {
+	o := s.positions[i]
+	stamped, _ := decodeStamp(s.committed[i].Metadata)
+	isActive := s.Owner.TopicID(o.Topic) == o.TopicID
+	switch {
+	case s.resetPolicy() != "":
+		return logStart
+	case s.stamps[i].delivered > 0: // the target has lost its offset
+		return 0
+	case o.Offset >= 0: // it has had no record yet
+		return min(o.Offset, logStart)
+	case isActive && stamped.delivered != altered: // the partition is new, or its offset has expired
+		return 0
 	}
+	return logStart
 }
 
 // recoverPartition handles the error of b. It applies the reset policy if records were deleted
@@ -260,18 +297,22 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 		return err
 	}
 	from, to := s.positions[i].Offset, bounds[gateway.LogStartOffset]
-	switch policy := s.Spec.Common.String(resetSetting); {
+	read := s.continuities[p].witness
+	switch policy := s.resetPolicy(); {
 	case from > bounds[gateway.HighWatermark]:
 		s.stamps[i].truncated = true
 		return s.truncatedError(p, from)
 	case from >= to: // the error came from a deposed leader, or the log has grown again
 		s.read(p)
 		return nil
+	case read.Last < from && to <= read.Next: // the deleted offsets were read, and had no record
+		s.positions[i].Offset = to
+		s.read(p)
+		return nil
 	case from < s.stamps[i].delivered:
 		return s.gapError(p, from, to)
-	case policy == "none":
-		return s.haltPartition(p, "%w: the records from offset %d to %d were deleted before they "+
-			"were consumed", gateway.ErrOffsetOutOfRange, from, to-1)
+	case policy == "" || policy == "none":
+		return s.deletedError(p, from, to)
 	case policy == "latest":
 		to = bounds[gateway.LastStableOffset]
 	}
@@ -306,9 +347,8 @@ func (s *sinkSession) listBounds(p gateway.TopicPartition) (
 // haltPartition returns the error that halts a topic until p has another offset.
 func (s *sinkSession) haltPartition(p gateway.TopicPartition, format string, args ...any) error {
 	remedy := s.offsetsRemedy()
-	if s.Spec.Common.String(resetSetting) != "earliest" {
+	if policy := s.resetPolicy(); policy == "latest" || policy == "none" {
 		remedy += "; to start over from the first record, also set " + resetSetting + "=earliest"
 	}
-	return &connect.TopicError{Topic: p.Topic,
-		Err: connect.Halt(fmt.Errorf("%v: %w; %s", p, fmt.Errorf(format, args...), remedy))}
+	return haltTopic(p.Topic, fmt.Errorf("%v: %w; %s", p, fmt.Errorf(format, args...), remedy))
 }

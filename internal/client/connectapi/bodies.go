@@ -118,6 +118,9 @@ type Offsets struct {
 	Offsets []Offset `json:"offsets"`
 }
 
+// SkipDeleted, as the kafka_offset of a whole topic, moves a sink past the deleted records.
+const SkipDeleted = "skip-deleted"
+
 // Offset is a connector's position in one partition. In a request, a nil Offset field deletes the
 // stored position.
 type Offset struct {

@@ -15,7 +15,7 @@ func offsetsCommand(c *cli.Console) *cobra.Command {
 		showExample  = "odradek connect offsets show orders --json > offsets.json"
 		alterExample = "odradek connect offsets alter orders offsets.json"
 	)
-	var alterGuard, resetGuard *safety.Guard
+	var alterGuard, resetGuard, skipGuard *safety.Guard
 	show := withOffsets(c, &cobra.Command{
 		Use:     "show CONNECTOR [flags]",
 		Short:   "Show the committed offsets of a connector",
@@ -39,24 +39,33 @@ An entry of a sink is {"partition": {"kafka_topic": "orders", "kafka_partition":
 	reset := withOffsets(c, &cobra.Command{
 		Use:   "reset CONNECTOR [flags]",
 		Short: "Delete all offsets of a stopped connector",
-		Long: `Delete all offsets of a stopped connector. Once resumed, it copies everything again.
-
-After a restore of the cluster, use "alter" for a sink: until the sink has run, a reset looks like
-the loss of its offsets. To let an older sink read a restored topic as a new one, first send
-PUT /connectors/NAME/topics/reset to a worker.`,
+		Long:  `Delete all offsets of a stopped connector. Once resumed, it copies everything again.`,
 		Example: cli.Examples("odradek connect offsets reset orders",
 			"odradek connect offsets reset orders.json --run"),
 		Args: cli.Args(1, 1, "the connector"),
 	}, func(ctx context.Context, r offsetsTarget, _ []string) error {
 		return resetOffsets(ctx, r, resetGuard)
 	})
+	skip := withOffsets(c, &cobra.Command{
+		Use:   "skip CONNECTOR TOPIC [flags]",
+		Short: "Let a stopped sink continue after deleted records",
+		Long: `Let a stopped sink continue after deleted records. Each partition of TOPIC whose offset is
+missing or has been deleted moves to its first remaining record. The others keep their offsets.
+
+In the REST API, alter the partition {"kafka_topic": TOPIC} to {"kafka_offset": "skip-deleted"}.`,
+		Example: cli.Examples("odradek connect offsets skip archive orders"),
+		Args:    cli.Args(2, 2, "the connector and the topic"),
+	}, func(ctx context.Context, r offsetsTarget, args []string) error {
+		return skipOffsets(ctx, r, skipGuard, args[1])
+	})
 	alterGuard, resetGuard = safety.New(alter, c), safety.New(reset, c)
+	skipGuard = safety.New(skip, c)
 	return cli.Group(&cobra.Command{
 		Use:   "offsets",
-		Short: "Show, alter or reset the offsets of a connector",
+		Short: "Show or change the offsets of a connector",
 		Example: cli.Examples("odradek connect stop orders", showExample, alterExample,
 			"odradek connect resume orders"),
-	}, show, alter, reset)
+	}, show, alter, reset, skip)
 }
 
 func showOffsets(ctx context.Context, r offsetsTarget, _ []string) error {

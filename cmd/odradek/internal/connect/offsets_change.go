@@ -67,6 +67,22 @@ func resetOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard) err
 	return r.confirm(r.name, "offsets reset", r.store.ResetOffsets(ctx, r.name))
 }
 
+func skipOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard, topic string) error {
+	current, err := r.preview(ctx, guard)
+	if err != nil {
+		return err
+	}
+	effect := fmt.Sprintf("make connector %s continue without the deleted records of topic %s",
+		r.name, topic)
+	if approved, err := r.approveChange(ctx, guard, current, []string{effect}); !approved {
+		return err
+	}
+	skip := connectapi.Offsets{Offsets: []connectapi.Offset{{
+		Partition: map[string]any{"kafka_topic": topic},
+		Offset:    map[string]any{"kafka_offset": connectapi.SkipDeleted}}}}
+	return r.confirm(r.name, "offsets altered", r.store.AlterOffsets(ctx, r.name, skip))
+}
+
 // preview returns the current offsets by partition. It returns nil if they cannot be read, because
 // the change may be the remedy for that.
 func (r offsetsTarget) preview(ctx context.Context, guard *safety.Guard) (
