@@ -184,6 +184,7 @@ func (s *source) prepareTopics(ctx context.Context) map[string]error {
 	}
 	s.describeCompaction(ctx, existing)
 	maps.Copy(topics, s.settings.admitTimestamps(ctx, existing))
+	maps.Copy(topics, s.settings.admitRetention(ctx, existing))
 	return topics
 }
 

@@ -15,23 +15,26 @@ import (
 	"odradek/internal/protocol/statetopic"
 )
 
-// topicSettings copies the settings that source topics override.
+// topicSettings copies the settings that source topics override, and their retention.
 type topicSettings struct {
 	*link
 	schedule
-	exclude        patterns
-	sourceDefaults bool
-	// synced holds each source topic's overrides as of its last successful synchronization.
+	exclude      patterns
+	defaultsFrom string
+	// synced holds what wanted returned at each source topic's last successful synchronization.
 	synced map[string]map[string]string
+	// admitted holds the source topics that have passed admitRetention.
+	admitted map[string]bool
 	// restamped holds the target topics that have been logged as replacing timestamps.
 	restamped map[string]bool
 }
 
 func newTopicSettings(l *link) topicSettings {
 	return topicSettings{link: l, schedule: newSchedule(l.task.Config, "sync.topic.configs"),
-		exclude:        patternsOf(l.task.Config, "config.properties.exclude"),
-		sourceDefaults: l.task.Config.String("use.defaults.from") == "source",
-		synced:         map[string]map[string]string{}}
+		exclude:      patternsOf(l.task.Config, "config.properties.exclude"),
+		defaultsFrom: l.task.Config.String("use.defaults.from"),
+		admitted:     map[string]bool{},
+		synced:       map[string]map[string]string{}}
 }
 
 // copied returns those of the settings that are not excluded.
@@ -48,18 +51,31 @@ func (t *topicSettings) copied(settings map[string]string) map[string]string {
 	return values
 }
 
+// wanted returns the settings that the mirror of a source topic should have.
+func (t *topicSettings) wanted(source describedSettings) map[string]string {
+	switch t.defaultsFrom {
+	case "source":
+		return t.copied(source.All)
+	case "target":
+		return t.copied(source.Overrides)
+	}
+	return t.copied(inherited(source))
+}
+
 func (t *topicSettings) createTarget(ctx context.Context, topic kadm.TopicDetail) error {
 	described := t.source.Describe(ctx, []string{topic.Topic})[topic.Topic]
 	if described.Err != nil {
-		return fmt.Errorf("describe the source topic's settings: %w; grant DescribeConfigs on it, or "+
-			"create topic %s in the target", described.Err, t.names.target(topic.Topic))
+		return undescribed(described.Err, t.names.target(topic.Topic))
 	}
-	t.synced[topic.Topic] = t.copied(described.Overrides)
+	t.synced[topic.Topic] = t.copied(inherited(described))
+	if t.defaultsFrom == "target" {
+		t.synced[topic.Topic] = t.wanted(described)
+	}
 	settings := map[string]*string{timestampType: new("CreateTime")}
 	for name, value := range t.synced[topic.Topic] {
 		settings[name] = &value
 	}
-	if t.sourceDefaults {
+	if t.defaultsFrom == "source" {
 		t.next = time.Time{} // only the created topic shows which of the defaults differ
 	}
 	switch err := t.target.CreateTopic(ctx, t.names.target(topic.Topic), len(topic.Partitions),
@@ -101,15 +117,12 @@ func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]err
 	bidirectional := t.mayBeBidirectional()
 	var failures error
 	for name, described := range t.source.Describe(ctx, topics) {
-		wanted, err := t.copied(described.Overrides), described.Err
-		if t.sourceDefaults {
-			wanted = t.copied(described.All)
-		}
+		wanted, err := t.wanted(described), described.Err
 		previous, known := t.synced[name]
 		if err == nil && (known && !maps.Equal(previous, wanted) || !known && !bidirectional) {
-			err = t.alterTarget(ctx, t.names.target(name), wanted, described)
+			err = t.alterTarget(ctx, t.names.target(name), previous, described)
 		} else if err == nil && !known {
-			t.reportDifferences(ctx, name, t.copied(described.Overrides))
+			t.reportDifferences(ctx, name, described)
 		}
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("topic %s: %w", name, err))
@@ -124,27 +137,34 @@ func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]err
 	return nil
 }
 
-// reportDifferences logs a topic whose mirror has other overrides.
+// reportDifferences logs a topic whose mirror has another value for an override of either.
 func (t *topicSettings) reportDifferences(
-	ctx context.Context, topic string, overrides map[string]string,
+	ctx context.Context, topic string, source describedSettings,
 ) {
 	name := t.names.target(topic)
 	target := t.target.Describe(ctx, []string{name})[name]
-	if current := t.copied(target.Overrides); target.Err == nil && !maps.Equal(current, overrides) {
+	overrides, current := t.copied(source.Overrides), t.copied(target.Overrides)
+	maps.DeleteFunc(overrides, func(name, value string) bool { return target.All[name] == value })
+	maps.DeleteFunc(current, func(name, value string) bool { return source.All[name] == value })
+	if target.Err == nil && len(overrides)+len(current) > 0 {
 		t.task.Logger.Warn("the settings of a topic differ, and are not copied because either side may "+
 			"be newer; alter the outdated topic", "topic", topic, "source", overrides, "target", current)
 	}
 }
 
 func (t *topicSettings) alterTarget(
-	ctx context.Context, topic string, wanted map[string]string, source describedSettings,
+	ctx context.Context, topic string, previous map[string]string, source describedSettings,
 ) error {
 	current := t.target.Describe(ctx, []string{topic})[topic]
 	if current.Err != nil {
 		return current.Err
 	}
 	var changes []kadm.AlterConfig
+	wanted := t.wanted(source)
 	for name, value := range wanted {
+		if isRetention(name) && !t.follows(name, previous, source, current) {
+			continue
+		}
 		_, overridden := source.Overrides[name]
 		effective, known := current.All[name]
 		if known && effective != value || overridden && current.Overrides[name] != value {
