@@ -3,6 +3,7 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -18,6 +19,7 @@ import (
 	"odradek/internal/base/wait"
 	"odradek/internal/client/rawfetch"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/wiretag"
 )
 
 const (
@@ -85,6 +87,31 @@ func (l *partitionLog) Bounds(ctx context.Context) (start, end int64, err error)
 		end, err = l.End(ctx)
 	}
 	return start, end, err
+}
+
+// ExpiredEnd returns an offset above every tombstone that compaction has removed as expired. Apache
+// Kafka does not report it, so there it is math.MaxInt64.
+func (l *partitionLog) ExpiredEnd(ctx context.Context) (int64, error) {
+	wanted := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	wanted.Partition = l.Partition
+	wanted.UnknownTags.Set(wiretag.ExpiredEnd, nil)
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	request.ReplicaID = -1
+	request.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: l.Topic,
+		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{wanted}}}
+	response, err := l.request(ctx, request)
+	if err != nil {
+		return 0, err
+	}
+	for _, topic := range response.(*kmsg.OffsetForLeaderEpochResponse).Topics {
+		for _, p := range topic.Partitions {
+			if value, _ := wiretag.Read(&p.UnknownTags, wiretag.ExpiredEnd); len(value) == 8 {
+				return int64(binary.BigEndian.Uint64(value)), nil
+			}
+			err = kerr.ErrorForCode(p.ErrorCode)
+		}
+	}
+	return math.MaxInt64, err
 }
 
 // Lookup returns the record or transaction marker at an offset, even if it was aborted. It returns

@@ -126,9 +126,12 @@ func (s *source) discontinuity(p *partition, cause, choice string) error {
 
 // The endings of a discontinuity's message.
 const (
-	fromEarliest = `{"offset":-1}}]} to copy from the earliest record`
-	fromChosen   = `{"offset":N}}]} to copy the source records after offset N; -1 copies all again`
-	pastBatch    = `{"offset":%d}}]} to skip the batch`
+	fromEarliest    = `{"offset":-1}}]} to copy from the earliest record`
+	fromChosen      = `{"offset":N}}]} to copy the source records after offset N; -1 copies all again`
+	pastBatch       = `{"offset":%d}}]} to skip the batch`
+	afterTombstones = `{"offset":-1}}]} to copy all again; do so for each partition of the topic, ` +
+		`and delete topic %s in the target before you restart. To accept that the target keeps ` +
+		`deleted keys, set only this partition, to {"offset":%d}`
 )
 
 // idText returns "" for the zero ID, which brokers before Kafka 2.8 report.

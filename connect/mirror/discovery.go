@@ -119,7 +119,10 @@ func (s *source) refresh(ctx context.Context) error {
 func (s *source) report(partitions []*partition, problems map[string]error) {
 	for _, p := range partitions {
 		err := cmp.Or(p.err, p.blocked)
-		if p.stopped != "" {
+		if p.stopped == missedTombstones {
+			err = s.discontinuity(p, string(p.stopped), fmt.Sprintf(afterTombstones,
+				s.names.target(p.Topic), p.next-1))
+		} else if p.stopped != "" {
 			err = s.discontinuity(p, string(p.stopped), fromChosen)
 		} else if bad, ok := errors.AsType[rawfetch.BatchError](err); ok && bad.Malformed {
 			err = s.discontinuity(p, bad.Error(), fmt.Sprintf(pastBatch, bad.Last))

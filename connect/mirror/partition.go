@@ -22,8 +22,8 @@ type position struct {
 	recent             recentDigest
 	filter             routeFilter
 	stopped            divergence
-	// caughtUpMillis is the time of the latest record that ended the log when it was read, or else
-	// the time of the first copy. It is zero before that.
+	// caughtUpMillis is a time at which the log had no record from next on, or else the time of the
+	// first copy. It is zero before that. See gaps.go.
 	caughtUpMillis int64
 }
 
@@ -42,12 +42,13 @@ type partition struct {
 	// The other fields are set once the partition is consumed.
 	consuming bool
 	// fetched is set once the first fetch has been checked against next.
-	fetched      bool
-	targetTopic  string
-	mapID        mapID
-	offsets      *offsetMap
-	lossReported bool          // since the partition has last caught up
-	registries   *registryPair // see checkRegistry
+	fetched     bool
+	targetTopic string
+	mapID       mapID
+	offsets     *offsetMap
+	goal        goal
+	firstCopy   bool          // this task has read the first record, and has reached no goal yet
+	registries  *registryPair // see checkRegistry
 	// The latest check of the witnesses.
 	checkedConnections int64
 	checkedAt          time.Time

@@ -55,6 +55,7 @@ type source struct {
 	previous run
 	// tombstoneMillis has the delete.retention.ms of each compacted topic.
 	tombstoneMillis map[string]int64
+	goals           schedule
 
 	usesBytes bool // see extension.VerbatimSource
 
@@ -71,7 +72,6 @@ type run struct {
 	partition *partition
 	records   []*kgo.Record
 	end       int64 // the last stable offset at the time of the fetch
-	loss      error // see checkGaps
 	// interrupted is the error of the batch after these records, if it cannot be decoded.
 	interrupted error
 	origins     []originChange
@@ -94,6 +94,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
 		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
 		origins: newOrigins(l), origin: connect.Header{Key: originHeader, Value: []byte(l.source.ID)},
+		goals: schedule{enabled: true, interval: goalInterval},
 		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
 			retryAt: time.Now(), failed: failedParts{}}}
 	if err = s.loadOffsets(); err == nil {
@@ -172,6 +173,8 @@ func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 		err = s.refresh(ctx)
 	case s.settings.due():
 		err = s.settings.sync(ctx, s.replacedTopics)
+	case s.goals.due():
+		s.renewGoals(ctx)
 	}
 	// Fetch even after a refresh, which with a slow broker may always be due.
 	if err == nil && len(s.batch.Offsets) == 0 {
@@ -343,7 +346,7 @@ func (s *source) copyRecords(polled *run) {
 	p.recent.add(p.next, polled.records)
 	p.witness = p.witness.after(p.next, polled.records)
 	p.next, p.epoch = p.witness.Next, polled.records[len(polled.records)-1].LeaderEpoch
-	s.trackLag(polled)
+	p.trackLag()
 	s.storePosition(p, connect.NoOffset)
 	for _, r := range polled.records {
 		r.Recycle()

@@ -4,80 +4,152 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/connect"
+	"odradek/connect/worker"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
-func TestExpiredTombstonesAreReported(t *testing.T) {
+// compactsAtOnce returns the settings of a topic whose tombstones have a retention.
+func compactsAtOnce(millis string) []string {
+	return []string{"cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0",
+		"delete.retention.ms=" + millis}
+}
+
+// put writes a record that is a month old, which says nothing about the mirror's lag.
+func (s *site) put(topic, key string, value []byte) (offset int64) {
+	s.Helper()
+	r := &kgo.Record{Topic: topic, Key: []byte(key), Value: value,
+		Timestamp: time.Now().AddDate(0, -1, 0)}
+	s.must(s.client.ProduceSync(s.ctx, r).FirstErr())
+	return r.Offset
+}
+
+func (s *site) hasKey(topic, key string) bool {
+	return slices.ContainsFunc(s.read(topic, 0),
+		func(r *kgo.Record) bool { return string(r.Key) == key })
+}
+
+func (s *site) awaitKey(topic, key string) {
+	s.Helper()
+	s.await("key "+key+" in "+topic, func() bool { return s.hasKey(topic, key) })
+}
+
+func (s *site) awaitRemoval(topic string, offset int64) {
+	s.Helper()
+	s.await("the compaction of "+topic, func() bool {
+		s.put(topic, "hot", []byte("hot"))
+		return !slices.ContainsFunc(s.read(topic, 0),
+			func(r *kgo.Record) bool { return r.Offset == offset })
+	})
+}
+
+// alterOffset does what `connect offsets alter` does for partition 0.
+func (s *site) alterOffset(settings []string, topic string, offset int64) {
+	s.Helper()
+	run := worker.RunOffsets{Config: workerConfig(s.broker, s.Output()),
+		Settings: settingsOf(settings...)}
+	s.must(run.Alter(s.ctx, []connect.SourceOffset{{Offset: map[string]any{"offset": offset},
+		Partition: map[string]any{"cluster": "east", "topic": topic, "partition": int64(0)}}}))
+}
+
+func TestMissedTombstonesStopThePartition(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
 	east, west := startSite(t, "east"), startSite(t, "west")
-	put := func(client *kgo.Client, topic, key string, value []byte) {
-		east.must(client.ProduceSync(east.ctx,
-			&kgo.Record{Topic: topic, Key: []byte(key), Value: value}).FirstErr())
-	}
-	retentions := map[string]string{"expired": "1", "new": "1", "aborted": "1", "kept": "86400000"}
+	east.nodes.CreateTopic("aborted", 1, "cleanup.policy=compact", "delete.retention.ms=1")
+	retentions := map[string]string{"expired": "1", "accepted": "1", "updated": "1", "kept": day}
 	for topic, millis := range retentions {
-		segment := "segment.ms=1"
-		if topic == "aborted" {
-			segment = "segment.ms=86400000"
-		}
-		east.nodes.CreateTopic(topic, 1, "cleanup.policy=compact", segment,
-			"min.cleanable.dirty.ratio=0", "delete.retention.ms="+millis)
-		west.nodes.CreateTopic("east."+topic, 1)
-		put(east.client, topic, "a", []byte("a"))
+		east.nodes.CreateTopic(topic, 1, compactsAtOnce(millis)...)
 	}
-	const unsynced = "sync.topic.configs.enabled=false"
-	running := west.run(west.topicsFrom(east, unsynced, "topics.exclude=new"))
-	for _, topic := range []string{"expired", "aborted", "kept"} {
-		west.expect("east."+topic, 0, "a")
+	topics := []string{"expired", "accepted", "updated", "kept", "aborted"}
+	settings := west.topicsFrom(east)
+	for _, topic := range topics {
+		east.put(topic, "a", []byte("a"))
+	}
+	running := west.run(settings)
+	for _, topic := range topics {
+		west.awaitKey("east."+topic, "a")
 	}
 	running.stop()
 
 	aborter := east.newClient(kgo.TransactionalID("aborter"))
 	east.must(aborter.BeginTransaction())
-	put(aborter, "aborted", "a", nil)
+	tombstone := &kgo.Record{Topic: "aborted", Key: []byte("a")}
+	east.must(aborter.ProduceSync(east.ctx, tombstone).FirstErr())
 	east.must(aborter.EndTransaction(east.ctx, kgo.TryAbort))
-	for topic, removed := range map[string]int64{"expired": 2, "new": 2, "kept": 1} {
-		put(east.client, topic, "a", []byte("b"))
-		put(east.client, topic, "a", nil)
-		east.await("the compaction of "+topic, func() bool {
-			put(east.client, topic, "hot", []byte("hot"))
-			return east.read(topic, 0)[0].Offset > removed
-		})
+	east.awaitRemoval("expired", east.put("expired", "a", nil))
+	east.awaitRemoval("accepted", east.put("accepted", "a", nil))
+	east.awaitRemoval("updated", east.put("updated", "hot", []byte("hot")))
+	overwritten := east.put("kept", "a", []byte("b"))
+	east.put("kept", "a", nil)
+	east.awaitRemoval("kept", overwritten)
+	for _, topic := range topics {
+		east.put(topic, "last", []byte("last"))
 	}
-	running = west.run(west.topicsFrom(east, unsynced))
-	for topic := range retentions {
-		put(east.client, topic, "last", []byte("last"))
-		west.awaitRecords("east."+topic, 0, 2)
-		if got := running.hasLogged("data was lost.*east." + topic); got != (topic == "expired") {
-			t.Errorf("topic %s: reported a loss: %v", topic, got)
+	for range 2 {
+		running = west.run(settings)
+		west.awaitLog(running, "expired-0 at offset 1: .*tombstones.*delete topic east.expired")
+		west.awaitLog(running, `accepted-0 at offset 1: .*tombstones.*offset\W*:0}`)
+		for _, topic := range topics[2:] {
+			west.awaitKey("east."+topic, "last")
 		}
+		running.stop()
+		east.alter("expired", "delete.retention.ms", day) // too late
+	}
+	if west.hasKey("east.expired", "last") {
+		t.Error("the partition was copied past the gap")
+	}
+
+	west.alterOffset(settings, "accepted", 0)
+	west.alterOffset(settings, "expired", -1)
+	west.must(west.admin.DeleteTopic(west.ctx, "east.expired"))
+	west.run(settings)
+	west.awaitKey("east.accepted", "last")
+	west.awaitKey("east.expired", "last")
+	if west.hasKey("east.expired", "a") {
+		t.Error("the new copy has the deleted key")
 	}
 }
 
-func TestTombstonesCanExpireDuringTheFirstCopy(t *testing.T) {
+func TestFirstCopyPassesExpiredTombstones(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
-	east := startSite(t, "east", nodetest.Topic("t", 1, "cleanup.policy=compact", "segment.ms=1",
-		"min.cleanable.dirty.ratio=0", "delete.retention.ms=0"))
-	west := startSite(t, "west", nodetest.Topic("east.t", 1))
+	east := startSite(t, "east", nodetest.Topic("t", 1, compactsAtOnce("0")...))
+	west := startSite(t, "west")
 	const keys = 10_000 // many polls
 	var records []*kgo.Record
 	for i := range keys {
-		records = append(records, &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: []byte("v")})
+		records = append(records, &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: []byte("v"),
+			Timestamp: time.Now().AddDate(0, -1, 0)})
 	}
 	east.must(east.client.ProduceSync(east.ctx, records...).FirstErr())
-	east.await("a gap", func() bool {
-		east.must(east.client.ProduceSync(east.ctx,
-			&kgo.Record{Topic: "t", Key: []byte("hot"), Value: []byte("v")}).FirstErr())
-		return east.awaitRecords("t", 0, keys+1)[keys].Offset > keys
+	east.awaitRemoval("t", east.put("t", "0", nil))
+	east.put("t", "last", []byte("last"))
+	west.run(west.topicsFrom(east))
+	west.awaitKey("east.t", "last")
+}
+
+func TestIdlePartitionStaysCaughtUp(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1, compactsAtOnce("1")...))
+	west := startSite(t, "west")
+	east.put("t", "a", []byte("a"))
+	settings := west.topicsFrom(east)
+	west.run(settings)
+	west.awaitKey("east.t", "a")
+	copied := time.Now().UnixMilli()
+	run := worker.RunOffsets{Config: workerConfig(west.broker, t.Output()),
+		Settings: settingsOf(settings...)}
+	west.await("a later time in the offset", func() bool {
+		offsets, _ := run.Read(west.ctx)
+		return len(offsets) == 1 && offsets[0].Offset["caught_up"].(int64) > copied
 	})
-	running := west.run(west.topicsFrom(east, "sync.topic.configs.enabled=false"))
-	west.awaitLog(running, "tombstones from offset 10000 on may have expired")
 }
 
 func TestKeyDeletedInTheTargetIsNoRestore(t *testing.T) {
