@@ -11,14 +11,16 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 	"odradek/internal/base/wait"
 )
 
 // checkpointer is a task of the Checkpoint connector. It works in rounds, and handles a few groups
-// in each Poll. It stores no offsets: every round starts from the state of the two clusters.
+// in each Poll. It stores no offsets, and starts from the checkpoints of its predecessor.
 type checkpointer struct {
 	translator
 	topic                     string
@@ -26,6 +28,8 @@ type checkpointer struct {
 	refreshGroups, emit, sync schedule
 	groups                    map[string]*group
 	failed                    failedParts
+	// stored has the checkpoints of the task's groups at its start, until each group is listed.
+	stored map[string]nextOffsets
 
 	// The current round.
 	remaining         []*group
@@ -37,6 +41,8 @@ type group struct {
 	name    string
 	emitted map[connect.TopicPartition]checkpoint
 	records []connect.Record // for the current Poll
+	// reached has the highest offsets that the group is known to have had in the target.
+	reached nextOffsets
 	// err is the result of the latest attempt, which ended at attempted.
 	err       error
 	attempted time.Time
@@ -55,6 +61,7 @@ func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, 
 	c := &checkpointer{
 		translator:    translator{link: l},
 		failed:        failedParts{},
+		stored:        map[string]nextOffsets{},
 		topic:         l.names.sourceAlias + l.names.checkpointSuffix(),
 		include:       patternsOf(task.Config, "groups"),
 		exclude:       patternsOf(task.Config, "groups.exclude"),
@@ -63,7 +70,11 @@ func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, 
 		sync:          newSchedule(task.Config, "sync.group.offsets"),
 	}
 	if c.emit.enabled {
-		if err := ensureOwnTopic(ctx, task, l.target, c.topic, "checkpoints"); err != nil {
+		err := ensureOwnTopic(ctx, task, l.target, c.topic, "checkpoints")
+		if err == nil && c.sync.enabled {
+			err = c.readCheckpoints(ctx)
+		}
+		if err != nil {
 			return nil, errors.Join(err, l.Close())
 		}
 	}
@@ -157,7 +168,8 @@ func (c *checkpointer) listGroups(ctx context.Context) error {
 	for name, g := range listed {
 		if g.ProtocolType != "share" && c.include.match(name) && !c.exclude.match(name) &&
 			owns(c.task, name, 0) {
-			groups[name] = cmp.Or(c.groups[name], &group{name: name})
+			groups[name] = cmp.Or(c.groups[name], &group{name: name, reached: c.stored[name]})
+			delete(c.stored, name)
 		}
 	}
 	c.groups = groups
@@ -188,22 +200,33 @@ func (c *checkpointer) checkpointGroup(ctx context.Context, g *group) error {
 	if !c.syncing || len(checkpoints) == 0 {
 		return offsets.Error()
 	}
-	return errors.Join(offsets.Error(), c.advance(ctx, g.name, checkpoints))
+	return errors.Join(offsets.Error(), c.advance(ctx, g, checkpoints))
 }
 
 // advance moves a group's offsets forward in the target cluster. There is no race with a joining
 // consumer, because the coordinator rejects a commit without a member ID while the group has
 // members.
+//
+// A group that is before an offset that it has reached was rewound. It stays there until it passes
+// that offset in the source, whose offset may be just the opposite mirror's translation.
 func (c *checkpointer) advance(
-	ctx context.Context, group string, checkpoints map[connect.TopicPartition]checkpoint,
+	ctx context.Context, g *group, checkpoints map[connect.TopicPartition]checkpoint,
 ) error {
-	current, err := c.target.Admin.FetchOffsets(ctx, group)
+	current, err := c.target.Admin.FetchOffsets(ctx, g.name)
 	if err = cmp.Or(err, current.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("fetch target offsets: %w", err)
 	}
 	var offsets kadm.Offsets
-	for _, point := range checkpoints {
-		if o, ok := current.Lookup(point.Topic, point.Partition); !ok || o.At < point.downstream {
+	if g.reached == nil {
+		g.reached = nextOffsets{}
+	}
+	for p, point := range checkpoints {
+		if o, ok := current.Lookup(p.Topic, p.Partition); ok && o.At >= 0 {
+			g.reached[p] = max(g.reached[p], o.At)
+		} else { // the offset has expired, or its topic was recreated
+			g.reached[p] = connect.NoOffset
+		}
+		if g.reached[p] < point.downstream {
 			offsets.Add(kadm.Offset{Topic: point.Topic, Partition: point.Partition,
 				At: point.downstream, LeaderEpoch: -1, Metadata: point.metadata})
 		}
@@ -211,7 +234,12 @@ func (c *checkpointer) advance(
 	if len(offsets) == 0 {
 		return nil
 	}
-	committed, err := c.target.Admin.CommitOffsets(ctx, group, offsets)
+	committed, err := c.target.Admin.CommitOffsets(ctx, g.name, offsets)
+	committed.Each(func(o kadm.OffsetResponse) {
+		if o.Err == nil {
+			g.reached[connect.TopicPartition{Topic: o.Topic, Partition: o.Partition}] = o.At
+		}
+	})
 	if err = cmp.Or(err, committed.Error()); err != nil && !errors.Is(err, kerr.UnknownMemberID) {
 		return fmt.Errorf("commit target offsets: %w", err)
 	}
@@ -228,6 +256,34 @@ func (c *checkpointer) record(group string, point checkpoint) connect.Record {
 	value = binary.BigEndian.AppendUint64(value, uint64(point.downstream))
 	return connect.Record{Topic: c.topic, HasPartition: true,
 		Key: bytesValue(key), Value: bytesValue(appendString(value, point.metadata))}
+}
+
+// readCheckpoints fills stored. It does without the checkpoints that it cannot read, because they
+// matter only to a group that was rewound.
+func (c *checkpointer) readCheckpoints(ctx context.Context) error {
+	if !c.target.Topics.Has(c.topic) {
+		return nil
+	}
+	err := c.target.Log(c.topic, 0).Scan(ctx, 0, func(r *kgo.Record) {
+		key, value := kbin.Reader{Src: r.Key}, kbin.Reader{Src: r.Value}
+		group := key.String()
+		p := connect.TopicPartition{Topic: key.String(), Partition: key.Int32()}
+		version := value.Int16()
+		value.Int64() // the source offset
+		offset := value.Int64()
+		if !key.Ok() || !value.Ok() || version != 0 || !owns(c.task, group, 0) {
+			return
+		}
+		if c.stored[group] == nil {
+			c.stored[group] = nextOffsets{}
+		}
+		c.stored[group][p] = offset
+	})
+	if err == nil || errors.Is(err, kerr.TopicAuthorizationFailed) ||
+		errors.Is(err, kerr.UnstableOffsetCommit) {
+		return nil
+	}
+	return fmt.Errorf("read topic %s: %w", c.topic, err)
 }
 
 func appendString(dst []byte, s string) []byte {

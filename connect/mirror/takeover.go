@@ -18,7 +18,7 @@ const (
 	javaOffsetsSetting = "mirrormaker.offsets.topics"
 )
 
-// nextOffsets holds the offset at which to continue each source partition.
+// nextOffsets holds the offset at which to continue each partition.
 type nextOffsets = map[connect.TopicPartition]int64
 
 // checkJavaStopped fails while the Java MirrorMaker that this connector replaces is running.

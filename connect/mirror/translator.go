@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 )
@@ -37,6 +38,14 @@ type mirrored struct {
 	// The latest check of the map's witnesses.
 	checkedConnections int64
 	checked            witnesses
+	copies             copiedRange
+}
+
+// copiedRange is a range [start, end) of target offsets that has only this mirror's copies. It
+// starts where the opposite mirror has stopped reading. closed is set if another record is at end.
+type copiedRange struct {
+	start, end int64
+	closed     bool
 }
 
 // refresh reads the current topics and offset maps, and checks the maps against the logs.
@@ -73,7 +82,38 @@ func (t *translator) refresh(ctx context.Context) error {
 	for i, err := range eachInParallel(all, func(m *mirrored) error { return t.check(ctx, m) }) {
 		all[i].err = err
 	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	// After an error, groups only stay further back, and the next round continues the search.
+	_ = eachInParallel(all, func(m *mirrored) error { return t.extendCopies(ctx, m) })
 	return nil
+}
+
+// extendCopies updates m.copies. It reads the target, because no map shows whether an application
+// has written between two copies.
+func (t *translator) extendCopies(ctx context.Context, m *mirrored) error {
+	source, target := t.logs(m.TopicPartition)
+	reverse := t.reverse.inherited(target, source)
+	read, _ := reverse.last()
+	c := &m.copies
+	if start := min(read.End, reverse.sourceKept); start != c.start || m.err != nil {
+		*c = copiedRange{start: start, end: start}
+	}
+	if !reverse.found || c.closed || m.err != nil {
+		return nil
+	}
+	stream := routeStream{From: logTagOf(t.source.ID, source), To: logTagOf(t.target.ID, target)}
+	copied, _ := t.forward.maps[m.id].last()
+	from := max(c.end, m.targetStart)
+	err := target.ScanRange(ctx, from, copied.TargetEnd, func(r *kgo.Record) bool {
+		c.end = r.Offset
+		c.closed = !t.mayHaveWritten(stream, r)
+		return !c.closed
+	})
+	if err == nil && !c.closed {
+		c.end = max(c.end, copied.TargetEnd)
+	}
+	return err
 }
 
 // check verifies that a map still describes both logs.
@@ -118,7 +158,11 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 		// The target also has records that were produced there and mirrored to the source. The two logs
 		// interleave the records differently, so use the earlier of the two translations to skip no
 		// unread record.
-		offset = min(offset, reverse.upstream(min(o.At, reverse.targetKept)), reverse.sourceKept)
+		unread := min(reverse.upstream(min(o.At, reverse.targetKept)), reverse.sourceKept)
+		if unread == m.copies.start { // as in a failback, for which the opposite mirror has stopped
+			unread = m.copies.end
+		}
+		offset = min(offset, unread)
 	}
 	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
 	// default to the end of the log.
