@@ -15,7 +15,9 @@ import (
 // such as ${env:NAME} unresolved. See docs/guides/connectors/mirror.md.
 //
 // A key with the prefix SOURCE->TARGET overrides the top-level one. Connectors are named
-// mm2-SOURCE-TARGET-source, -checkpoint and -heartbeat, and TARGET.group.id replaces "mm2".
+// mm2-SOURCE-TARGET-source, -checkpoint and -heartbeat, and TARGET.group.id replaces "mm2". The
+// heartbeat of a flow that is not enabled also has the first enabled flow in its name. Another file
+// may enable that flow, and a run would take a connector of the same name over.
 
 // mm2ClustersMax bounds the flows, of which there is one for each ordered pair of clusters.
 const mm2ClustersMax = 64
@@ -34,7 +36,7 @@ type MM2Flow struct {
 	// Client holds the Java client properties that connect to Target.
 	Client map[string]string
 	// Connectors have names that are unique in the plan, and depend only on the aliases and on the
-	// target's group.id.
+	// target's group.id. That of a lone heartbeat, which has no offsets, also names another flow.
 	Connectors []map[string]string
 }
 
@@ -76,9 +78,12 @@ func TranslateMM2(values map[string]string) (MM2Plan, error) {
 	}
 	if f.err != nil {
 		return MM2Plan{}, f.err
-	} else if !f.copies {
+	} else if f.firstEnabled == "" {
 		return MM2Plan{}, fmt.Errorf("no flow is enabled; add a line such as %s->%s.enabled=true",
 			aliases[0], aliases[1])
+	}
+	for _, config := range f.loneHeartbeats {
+		config["name"] += "-for-" + f.firstEnabled
 	}
 	plan.Unused = slices.Sorted(maps.Keys(f.unused))
 	return plan, nil
@@ -87,8 +92,9 @@ func TranslateMM2(values map[string]string) (MM2Plan, error) {
 // mm2File is the state of a translation.
 type mm2File struct {
 	values, unused map[string]string
-	copies         bool  // a flow is enabled
-	err            error // the first problem
+	firstEnabled   string              // SOURCE-TARGET
+	loneHeartbeats []map[string]string // of the flows that are not enabled
+	err            error               // the first problem
 }
 
 func (f *mm2File) flow(source, target string) MM2Flow {
@@ -98,7 +104,8 @@ func (f *mm2File) flow(source, target string) MM2Flow {
 	enabled := f.flag(prefix+"enabled", heartbeats && f.flag("enabled", false))
 	var kinds []string
 	if enabled {
-		kinds, f.copies = []string{"Source", "Checkpoint"}, true
+		kinds = []string{"Source", "Checkpoint"}
+		f.firstEnabled = cmp.Or(f.firstEnabled, source+"-"+target)
 	}
 	if heartbeats {
 		kinds = append(kinds, "Heartbeat")
@@ -108,6 +115,9 @@ func (f *mm2File) flow(source, target string) MM2Flow {
 		config["connector.class"] = "org.apache.kafka.connect.mirror.Mirror" + kind + "Connector"
 		config["name"] = strings.Join([]string{
 			cmp.Or(f.get(target+".group.id"), "mm2"), source, target, strings.ToLower(kind)}, "-")
+		if !enabled {
+			f.loneHeartbeats = append(f.loneHeartbeats, config)
+		}
 		flow.Client, flow.Connectors = f.connection(target, "producer."), append(flow.Connectors, config)
 	}
 	return flow

@@ -31,17 +31,19 @@ func TestRecognize(t *testing.T) {
 func TestFlows(t *testing.T) {
 	const quiet, forward = "emit.heartbeats.enabled=false ", "mm2-A-B-source mm2-A-B-checkpoint "
 	for text, want := range map[string]string{
-		"":                            forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
-		quiet + "enabled=true":        forward + "[]",
-		quiet + "B->A.enabled=TRUE":   forward + "mm2-B-A-source mm2-B-A-checkpoint []",
-		quiet + "B.group.id=g":        "g-A-B-source g-A-B-checkpoint []",
-		quiet + "a->B.topics=t x=1":   forward + "[a->B.topics x]",
-		quiet + "A->B.x.enabled=true": forward + "[A->B.x.enabled]",
-		"A->B.enabled=false":          "no flow is enabled",
-		"B->A.enabled=false#passive":  "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
-		"B->A.enabled=yes":            "B->A.enabled must be true or false",
-		"clusters=A,B,C":              "C.bootstrap.servers is required",
-		"clusters=A;B":                "clusters must list",
+		"":                                forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat-for-A-B []",
+		quiet + "enabled=true":            forward + "[]",
+		quiet + "B->A.enabled=TRUE":       forward + "mm2-B-A-source mm2-B-A-checkpoint []",
+		quiet + "B.group.id=g":            "g-A-B-source g-A-B-checkpoint []",
+		quiet + "a->B.topics=t x=1":       forward + "[a->B.topics x]",
+		quiet + "A->B.x.enabled=true":     forward + "[A->B.x.enabled]",
+		"A->B.enabled=false":              "no flow is enabled",
+		"B->A.enabled=false#passive":      "mm2-A-B-heartbeat mm2-B-A-heartbeat-for-A-B []",
+		"B->A.enabled=true":               "mm2-B-A-checkpoint mm2-B-A-heartbeat []",
+		"A->B.enabled=false enabled=true": "mm2-A-B-heartbeat-for-B-A mm2-B-A-source",
+		"B->A.enabled=yes":                "B->A.enabled must be true or false",
+		"clusters=A,B,C":                  "C.bootstrap.servers is required",
+		"clusters=A;B":                    "clusters must list",
 	} {
 		plan, err := connectapi.TranslateMM2(properties(oneWay + text))
 		var got string
