@@ -198,6 +198,25 @@ func TestConnectRunsAMirrorMakerFile(t *testing.T) {
 	}
 }
 
+func TestMirrorStopsWithoutItsSource(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	a, b := startTestBroker(t), startTestBroker(t)
+	defer b.stop(t)
+	file := appendText(t, t.TempDir(), "mm2.properties", fmt.Sprintf(`clusters=a,b
+		a.bootstrap.servers=%s
+		b.bootstrap.servers=%s
+		a->b.enabled=true`, a.address, b.address))
+	run := startCommand(t, "connect", "run", file)
+	run.awaitLog(t, `(mm2-b-a-heartbeat-for-a-b): [1-9]`)
+	a.stop(t)
+	run.awaitLog(t, `(a request to the cluster failed).*cluster=a`)
+	stopConnect(t, run)
+	if !strings.Contains(run.log.String(), "stopping without a last commit") {
+		t.Errorf("the run waited for the source: %s", run.log)
+	}
+}
+
 func TestConnectPluginsWrapsDescriptionsOnATerminal(t *testing.T) {
 	out, _, status := runCommand(true, "", "connect", "plugins", "postgres-source")
 	if status != 0 || !strings.Contains(out, "\ndatabase.port (int, default 5432)\n    ") {

@@ -131,7 +131,7 @@ func runAll(
 			j.worker.Logger = logger.With("cluster", j.flow.Target)
 		}
 		running.Go(func() {
-			err := worker.RunConnector(ctx, j.worker, j.Config, show)
+			err := j.run(ctx, show)
 			if failures[i] = clierr.Wrap(j.file, err); !errors.As(err, new(*connect.HaltError)) {
 				cancel()
 			}
