@@ -1,6 +1,8 @@
 package sink
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -57,31 +59,20 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 	*c = change{action: o.mode, key: c.key[:0], values: c.values[:0], recordKey: c.recordKey[:0],
 		excluded: c.excluded[:0], unexcluded: c.unexcluded[:0]}
 	row := r.Value
-	op, enveloped := operation(row)
-	if enveloped {
+	if op, enveloped := operation(row); enveloped {
 		c.op = op
 		c.source, _ = row.Field("source")
 		row, _ = row.Field("after")
 	}
-	if !enveloped && exact.HasTruncate(r.Headers) {
+	if c.op == "" && exact.HasTruncate(r.Headers) {
 		return c.parseUnwrappedTruncate(r, o)
 	}
-	// A tombstone has no "source" field, so it is skipped if the table name depends on that field. The
-	// delete event before it has already deleted the row.
-	tombstone, format := r.Value.Data == nil, o.formatOf(r.Topic)
-	switch {
-	case o.deletes && (op == "d" || tombstone && !format.usesSource):
-		c.action = deleteRow
-	case o.truncates && op == "t":
-		c.action = truncateTable
-	case tombstone || op == "d" || op == "t" || op == "m":
-		c.action = skip
-		return nil
-	case enveloped && op != "c" && op != "u" && op != "r":
-		return badRecord("the change event has the unknown op %.20q", op)
+	c.classify(r, row)
+	format := o.formatOf(r.Topic)
+	if err := c.chooseAction(r, o, format); err != nil || c.action == skip {
+		return err
 	}
 	c.time = r.Origin.Time.UnixMilli()
-	c.classify(r, row)
 	if c.origin, err = format.origin(r.Topic, c.source); err != nil || c.action == truncateTable {
 		return err
 	}
@@ -92,6 +83,42 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 		return err
 	}
 	return c.parseValues(r, row, o)
+}
+
+func (c *change) chooseAction(r *connect.SinkRecord, o *options, format nameFormat) error {
+	tombstone := r.Value.Data == nil
+	switch {
+	case c.op == "t":
+		return c.remove(truncateTable, o.truncates, o.truncatesUndecided, o)
+	case tombstone && format.usesSource:
+		// It has no "source" field, but the delete event before it has already deleted the row.
+		c.action = skip
+	case tombstone && r.Key.Data == nil && o.keyMode != "record_header", c.op == "m":
+		c.action = skip
+	case tombstone || c.op == "d":
+		return c.remove(deleteRow, o.deletes, o.deletesUndecided, o)
+	case c.op == "u" && o.updatesUndecided:
+		return errNeedsMode
+	case c.op != "" && c.op != "c" && c.op != "u" && c.op != "r":
+		return badRecord("the change event has the unknown op %.20q", c.op)
+	}
+	return nil
+}
+
+// remove chooses between a delete or truncate, skipping the record and stopping.
+func (c *change) remove(removal action, enabled, undecided bool, o *options) error {
+	switch {
+	case enabled:
+		c.action = removal
+	case !undecided || !c.captured:
+		c.action = skip
+	case o.updatesUndecided:
+		return errNeedsMode
+	default:
+		return errors.New("the source has deleted rows, and insert.mode=update may not own them; " +
+			"set delete.enabled=true to delete them too, or false to keep them")
+	}
+	return nil
 }
 
 func (c *change) classify(r *connect.SinkRecord, row data.Value) {
@@ -137,6 +164,8 @@ func (c *change) writes(column *column) bool {
 func (c *change) rowPath() []string {
 	if c.op == "" {
 		return []string{exact.Value}
+	} else if c.op == "d" {
+		return []string{exact.Value, "before"}
 	}
 	return []string{exact.Value, "after"}
 }
@@ -220,14 +249,24 @@ var (
 )
 
 func (c *change) parseKey(r *connect.SinkRecord, row data.Value, o *options) (err error) {
-	from := r.Key
-	if o.keyMode == "record_value" {
-		from = row
-	} else if o.keyMode == "record_header" {
-		from = headerFields(r.Headers)
-	}
-	if o.keyMode != "none" && isObject(r.Key) {
+	if isObject(r.Key) && (o.keyMode != "none" || o.updatesUndecided) {
 		c.recordKey, _ = appendFields(c.recordKey, r.Key) // an oversized key is not tracked
+	}
+	from := r.Key
+	inRow := o.keyMode == "record_value"
+	switch {
+	case o.keyMode == "record_header":
+		from = headerFields(r.Headers)
+	case !inRow:
+	case c.action != deleteRow:
+		from = row
+	case r.Key.Data == nil: // only the old row of a table without a key is known to be whole
+		from, _ = r.Value.Field("before")
+	case c.recordKeyHas(o.keyFields):
+		inRow = false
+	default:
+		return fmt.Errorf("the key of a delete lacks the fields of primary.key.fields %q; set "+
+			"primary.key.mode=record_key, or delete.enabled=false to keep deleted rows", o.keyFields)
 	}
 	switch {
 	case o.keyMode == "none":
@@ -258,7 +297,7 @@ func (c *change) parseKey(r *connect.SinkRecord, row data.Value, o *options) (er
 		k := &c.key[i]
 		switch {
 		case c.notes == nil:
-		case o.keyMode == "record_value":
+		case inRow:
 			k.annotate(c.notes, append(c.rowPath(), k.name)...)
 		case isObject(from):
 			k.annotate(c.notes, exact.Key, k.name)
@@ -271,6 +310,12 @@ func (c *change) parseKey(r *connect.SinkRecord, row data.Value, o *options) (er
 	}
 	o.reinterpret(c.key)
 	return err
+}
+
+func (c *change) recordKeyHas(fields []string) bool {
+	present := names(c.recordKey)
+	lacks := func(field string) bool { return !slices.Contains(present, field) }
+	return len(fields) > 0 && !slices.ContainsFunc(fields, lacks)
 }
 
 // headerFields returns the headers as strings, without those that a source adds for itself.

@@ -26,6 +26,10 @@ const (
 var errAmbiguousKey = errors.New("the record's key matches several rows; " +
 	"make the key fields the table's primary key, or correct primary.key.fields")
 
+var errNeedsMode = errors.New("the record changes an earlier row, and insert.mode is not set; " +
+	"for a copy, set insert.mode=upsert and primary.key.mode=record_key (the source table needs a " +
+	"primary key); for a history, set insert.mode=insert and drop any primary key of the target")
+
 // recordError is a failure that a record's contents cause.
 type recordError struct{ error }
 

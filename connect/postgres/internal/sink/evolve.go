@@ -117,23 +117,29 @@ func (w *writer) namedColumn(t *table, field string) *column {
 
 // createTable creates a table for the current change. Columns outside the key allow NULL.
 func (w *writer) createTable(ctx context.Context, r *route) error {
-	var names, clauses []string
+	var clauses, keys []string
+	c := &w.change
+	// Without a key, an unwrapped update would silently become a second row.
+	impliesKey := w.keyMode == "none" && w.deletesUndecided && c.regular
 	for i, v := range w.match(r.table) {
 		name, err := w.newColumnName(v)
 		if err != nil {
 			return err
 		}
 		columnType := v.newType()
-		if i < len(w.change.key) && columnType.Name == "json" { // which has no equality operator
-			columnType.Name = "jsonb"
+		if i < len(c.key) || (impliesKey && c.recordKeyHas([]string{v.name})) {
+			keys = append(keys, name)
+			if columnType.Name == "json" { // which has no equality operator
+				columnType.Name = "jsonb"
+			}
 		}
-		names, clauses = append(names, name), append(clauses, name+" "+columnType.SQL())
+		clauses = append(clauses, name+" "+columnType.SQL())
 	}
-	if names == nil {
+	if clauses == nil {
 		return badRecord("the record has no field from which to create the table %s", r.table.name)
 	}
-	if keys := len(w.change.key); keys > 0 {
-		clauses = append(clauses, "PRIMARY KEY ("+strings.Join(names[:keys], ", ")+")")
+	if keys != nil && (!impliesKey || len(keys) == len(c.recordKey)) {
+		clauses = append(clauses, "PRIMARY KEY ("+list(keys)+")")
 	}
 	r.history = history{}
 	err := w.define(ctx, r.table, "CREATE TABLE "+r.table.name+" ("+strings.Join(clauses, ", ")+")")
@@ -274,35 +280,4 @@ func (w *writer) define(ctx context.Context, t *table, ddl string) error {
 		return err
 	}
 	return w.describe(ctx, t)
-}
-
-// truncate applies a truncate event.
-func (w *writer) truncate(ctx context.Context, r *route) error {
-	t := r.table
-	routes, err := w.routesTo(ctx, t)
-	if err != nil {
-		return err
-	}
-	for _, other := range routes {
-		if !w.merges && r.mergesWith(other.routeKey) {
-			return fmt.Errorf("truncating %s would also delete the rows of another source table, from "+
-				"the topic %s; set truncate.enabled=false to skip the event, or "+
-				"table.merging.enabled=true to apply it", t.name, other.Topic)
-		}
-	}
-	if err := w.discardWaiting(ctx, t); err != nil {
-		return err
-	}
-	if t.references == nil {
-		return w.define(ctx, t, "TRUNCATE "+t.name)
-	}
-	// TRUNCATE fails for a table that a foreign key refers to, even if no row does.
-	cause, err := w.attempt(ctx, func() error {
-		return w.applyJointly(ctx, []*rowChange{{table: t, Action: "delete", Guarded: true}}, false)
-	})
-	if cause != nil {
-		return fmt.Errorf("truncate %s: %v; it is retried until the referring rows are gone; "+
-			"if they stay, %s", t.name, cause, disableForeignKeys)
-	}
-	return err
 }

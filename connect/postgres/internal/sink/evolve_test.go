@@ -112,7 +112,7 @@ func TestMismatchedKeysChangeNoRow(t *testing.T) {
 		INSERT INTO t VALUES (1, 'a'), (2, 'a')`)
 	for mode, want := range map[string]string{
 		"upsert": "need a primary key", "update": "several rows"} {
-		s := d.open(replicate + "errors.tolerance=all insert.mode=" + mode)
+		s := d.open(replicate + "errors.tolerance=all delete.enabled=true insert.mode=" + mode)
 		s.expectStop(s.try(message{key: `{"v":"a"}`, value: event("d", 0, "null").value}), false, want)
 		s.expectStop(s.try(flat(1, `{"n":7}`)), false, "AS IDENTITY")
 	}

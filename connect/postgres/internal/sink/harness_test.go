@@ -82,7 +82,7 @@ func properties(text string) map[string]string {
 }
 
 const (
-	replicate   = "insert.mode=upsert primary.key.mode=record_key delete.enabled=true "
+	replicate   = "insert.mode=upsert primary.key.mode=record_key "
 	withSchemas = "key.converter.schemas.enable=true value.converter.schemas.enable=true "
 )
 

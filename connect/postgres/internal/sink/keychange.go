@@ -64,8 +64,10 @@ func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkR
 		s.action, header = saveRow, newKeyHeader
 	}
 	h := findHeader(r, header)
-	if h == nil || w.keyMode != "record_key" ||
-		!slices.ContainsFunc(t.columns, func(c *column) bool { return c.toastable }) {
+	if h == nil || !slices.ContainsFunc(t.columns, func(c *column) bool { return c.toastable }) {
+		return nil
+	}
+	if w.keyMode != "record_key" && !(w.deletes && c.recordKeyHas(names(c.key))) {
 		return nil
 	}
 	if s.action == releaseRow {

@@ -40,6 +40,12 @@ type options struct {
 	placeholder      placeholder
 	encoder          valueEncoder
 
+	// alwaysTruncates means that truncate.enabled is set, and not merely implied.
+	alwaysTruncates bool
+	// These mean that no setting shows whether the tables are copies or histories, so that a change
+	// event that updates, deletes or truncates stops its topic.
+	updatesUndecided, deletesUndecided, truncatesUndecided bool
+
 	rounds, merges, waits, detectsLoss bool
 	// These extend waits and detectsLoss to the cases that are excluded by default.
 	alwaysWaits, alwaysDetectsLoss bool
@@ -61,8 +67,6 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 		mode:              cmp.Or(modes[c.String("insert.mode")], insertRow),
 		keyMode:           c.String("primary.key.mode"),
 		keyFields:         c.List("primary.key.fields"),
-		deletes:           c.Bool("delete.enabled"),
-		truncates:         c.Bool("truncate.enabled"),
 		create:            basic || c.Bool("auto.create"),
 		evolve:            basic || c.Bool("auto.evolve"),
 		batchSize:         c.Int("batch.size"),
@@ -77,6 +81,7 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 	if o.keyMode == "kafka" && len(o.keyFields) == 0 {
 		o.keyFields = []string{"__connect_topic", "__connect_partition", "__connect_offset"}
 	}
+	o.parseRemovals(c)
 	var p problems
 	user := cmp.Or(c.String("connection.user"), c.String("connection.username"))
 	p.require(cmp.Or(c.String("connection.username"), user) == user, "connection.user",
@@ -86,8 +91,8 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 	p.require(err == nil, "connection.url", err)
 	p.require(o.mode == insertRow || o.keyMode != "none", "insert.mode",
 		"upsert and update need a key; set primary.key.mode")
-	p.require(!o.deletes || o.keyMode == "record_key", "delete.enabled",
-		"requires primary.key.mode=record_key")
+	p.require(!o.deletes || strings.HasPrefix(o.keyMode, "record_"), "delete.enabled",
+		"requires primary.key.mode=record_key, record_value or record_header")
 	p.require(o.keyMode != "kafka" || len(o.keyFields) == 3, "primary.key.fields",
 		"must name three columns: topic, partition and offset")
 	p.require(o.batchSize >= 0, "batch.size", "must not be negative")
@@ -95,6 +100,22 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 	o.parseNames(c, &p)
 	o.parseValues(c, &p)
 	return o, errors.Join(p...)
+}
+
+func (o *options) parseRemovals(c connect.Config) {
+	keyedByPosition := o.keyMode == "kafka" // each record has its own row
+	o.updatesUndecided = !c.Has("insert.mode") && !keyedByPosition
+	o.deletes = c.Bool("delete.enabled")
+	if c.String("delete.enabled") == "" && !keyedByPosition {
+		o.deletes = o.mode == upsertRow && o.keyMode != "none"
+		o.deletesUndecided = o.updatesUndecided || o.mode == updateRow
+	}
+	o.alwaysTruncates = c.Bool("truncate.enabled")
+	o.truncates = o.alwaysTruncates
+	if c.String("truncate.enabled") == "" {
+		o.truncates = o.deletes
+		o.truncatesUndecided = o.deletesUndecided
+	}
 }
 
 func (o *options) parseNames(c connect.Config, p *problems) {

@@ -39,7 +39,8 @@ func settings() []connect.Setting {
 		{Name: "connection.username", Doc: "Database user."},
 		{Name: "connection.user", Doc: "Confluent's form of connection.username."},
 		{Name: "connection.password", Type: connect.Password, Doc: "Password of the user."},
-		choice("insert.mode", "Statement that writes a row; multi means insert.",
+		choice("insert.mode", "Statement that writes a row; multi means insert. If unset, a change "+
+			"event that updates, deletes or truncates stops its topic, unless primary.key.mode=kafka.",
 			"insert", "upsert", "update", "multi"),
 		{Name: "primary.key.mode", Aliases: []string{"pk.mode"}, Default: "none",
 			Values: []string{"none", "kafka", "record_key", "record_value", "record_header"},
@@ -48,12 +49,14 @@ func settings() []connect.Setting {
 				"records the keys of lost ones."},
 		{Name: "primary.key.fields", Aliases: []string{"pk.fields"}, Type: connect.List,
 			Doc: "The key fields; by default, all. For a primitive key, it names the column."},
-		flag("delete.enabled", "false",
-			"Apply delete events and tombstones. It requires primary.key.mode=record_key."),
-		flag("truncate.enabled", "false",
-			"Apply truncate events. With several partitions, one that has already written later "+
-				"rows is replayed from its start. That needs insert.mode=upsert and all of its "+
-				"records, and otherwise the topic halts."),
+		flag("delete.enabled", "",
+			"Whether to apply delete events and tombstones. If unset, upserts apply them unless "+
+				"primary.key.mode=kafka, insert.mode=insert skips them, and otherwise a change event that "+
+				"deletes stops its topic. With record_value, the record's key must have the key fields."),
+		flag("truncate.enabled", "",
+			"Whether to apply truncate events. If unset, they are treated like deletes. With several "+
+				"partitions, one that has already written later rows is replayed. That needs "+
+				"insert.mode=upsert, and otherwise the topic halts."),
 		choice("schema.evolution",
 			"With basic, create tables, and add and widen columns. Schemas are not created. New "+
 				"columns allow NULL, except in the key. Enums, ranges and addresses become text, "+
@@ -117,8 +120,8 @@ func settings() []connect.Setting {
 				"server rejects for its range or length is never rounded."),
 		flag("table.merging.enabled", "false",
 			"Let topics whose table names collide share the table. Names collide if they differ "+
-				"only by dots and underscores, or by a schema that ${source.table} omits. It also "+
-				"lets a truncate event empty a shared table."),
+				"only by dots and underscores, or by a schema that ${source.table} omits. With "+
+				"truncate.enabled=true, it also lets a truncate event empty a shared table."),
 		flag("table.loss.detection.enabled", "",
 			"Whether to replay a topic if its table is dropped, replaced or truncated. Without "+
 				"upserts, the topic halts instead. If unset, truncation counts only where change "+

@@ -22,9 +22,9 @@ func TestModes(t *testing.T) {
 		want                  string
 	}{
 		{"deletes", simpleTable, replicate, changes, "[2 ]"},
-		{"deletes are off by default", simpleTable, "pk.mode=record_key", changes, "[1 a] [2 ]"},
+		{"history", simpleTable, "insert.mode=insert pk.mode=record_key", changes, "[1 a] [2 ]"},
 		{"update", simpleTable + "INSERT INTO t VALUES (1)",
-			"insert.mode=update pk.mode=record_key", changes, "[1 a]"},
+			"insert.mode=update pk.mode=record_key delete.enabled=false", changes, "[1 a]"},
 		{"truncate", simpleTable, replicate + "truncate.enabled=true",
 			[]message{flat(1, `{}`), event("t", 0, "null"), flat(2, `{}`), flat(2, `{}`)}, "[2 NULL]"},
 		{"order within a batch", "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE)", replicate,

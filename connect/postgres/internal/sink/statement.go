@@ -94,4 +94,12 @@ func insertSQL(table string, names, values []string) string {
 	return "INSERT INTO " + table + " SELECT " + list(values)
 }
 
+func columnList(cells []cell) string {
+	var names []string
+	for _, v := range cells {
+		names = append(names, connection.Quote(v.column.name))
+	}
+	return list(names)
+}
+
 func list(items []string) string { return strings.Join(items, ", ") }

@@ -12,7 +12,7 @@ import (
 	"odradek/connect/internal/exact"
 )
 
-// A truncate event is in one partition, but concerns the rows of all. With truncate.enabled, each
+// A truncate event is in one partition, but concerns the rows of all. If truncates apply, each
 // partition therefore stores its frontier in each table. An event from before another partition's
 // truncate is skipped, and a partition whose later rows a truncate removes is replayed. Writers
 // share ddlLock, and a truncate holds it alone.
@@ -40,7 +40,19 @@ type frontier struct {
 	// The truncate is the record before the offset End in the topic with TopicID.
 	TopicID [16]byte
 	End     int64
+	// Source is the sourceName of the partition's rows, or severalSources.
+	Source  string `json:",omitempty"`
 	changed bool
+}
+
+const severalSources = "*"
+
+// sourceName identifies the connector and database of an event. It is empty if they are unknown.
+func (c *change) sourceName() string {
+	if name := stringField(c.source, "name"); name != "" {
+		return name + " " + stringField(c.source, "db")
+	}
+	return ""
 }
 
 // covers reports whether a record is being replayed for the sake of another table. Repeating its
@@ -88,19 +100,18 @@ func (f *frontier) obsoletes(t eventTime) bool {
 // parseUnwrappedTruncate interprets a truncate event that has lost its envelope. Unwrapped rows do
 // not name their source table, so only the topic's name shows that they all have the same.
 func (c *change) parseUnwrappedTruncate(r *connect.SinkRecord, o *options) (err error) {
-	if !o.truncates {
-		c.action = skip
-		return nil
+	c.captured = true
+	err = c.remove(truncateTable, o.truncates, o.truncatesUndecided, o)
+	if err != nil || c.action == skip {
+		return err
 	}
 	table := string(findHeader(r, exact.Truncate).Value)
 	ownTopic := table != "" && strings.HasSuffix("."+r.Origin.Topic, "."+table)
-	if !ownTopic && !o.merges {
+	if !ownTopic && !(o.merges && o.alwaysTruncates) {
 		return errors.New("an unwrapped truncate event could also delete rows of other source " +
 			"tables, or rows that are marked as deleted; set truncate.enabled=false to skip the event, " +
-			"or table.merging.enabled=true to apply it")
+			"or truncate.enabled=true and table.merging.enabled=true to apply it")
 	}
-	c.action = truncateTable
-	c.captured = true
 	c.time = r.Origin.Time.UnixMilli()
 	c.origin, err = o.formatOf(r.Topic).origin(r.Topic, c.source)
 	return err
@@ -147,6 +158,11 @@ func (w *writer) order(ctx context.Context, r *route, record *connect.SinkRecord
 		return false, w.replayLaterRows(ctx, r, all)
 	}
 	own.Written = at
+	if source := w.change.sourceName(); differ(own.Source, source) {
+		own.Source = severalSources
+	} else if source != "" {
+		own.Source = source
+	}
 	return false, nil
 }
 

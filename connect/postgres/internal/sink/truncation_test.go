@@ -50,7 +50,7 @@ func TestOvertakenTruncateHaltsWithoutUpserts(t *testing.T) {
 }
 
 func TestInsertWithoutAToastValueCountsALoss(t *testing.T) {
-	s, losses := newDatabase(t, simpleTable).open("pk.mode=record_key"), 0
+	s, losses := newDatabase(t, simpleTable).open("insert.mode=insert pk.mode=record_key"), 0
 	s.sink.task.OnLoss = func(string, error) { losses++ }
 	s.write(event("u", 1, `{"v":"__debezium_unavailable_value"}`))
 	if losses != 1 {

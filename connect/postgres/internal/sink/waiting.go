@@ -144,7 +144,7 @@ func (w *writer) applyOrWait(ctx context.Context, s statement, prepared string, 
 	case c.Action == "delete" && earlier != nil && earlier.Action == "delete":
 		return nil // the tombstone after a delete event, which keeps waiting
 	case !w.mayWait(cause, q) || w.repeatsKey(cause, s):
-		return fmt.Errorf("write to %s: %w", s.table.name, cause)
+		return fmt.Errorf("write to %s: %w", s.table.name, w.adviseGrant(cause, s.table))
 	}
 	text := toJSON(c)
 	if w.addToBacklog(s.table.name, c.id, len(text)) && earlier == nil || w.temporary {

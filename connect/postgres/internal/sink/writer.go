@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
+	"odradek/connect/postgres/internal/connection"
 )
 
 const (
@@ -254,7 +255,8 @@ func (w *writer) prepare(ctx context.Context, s statement) (string, error) {
 		}
 		if _, unique := t.keyOn(s.key); !unique && w.mode == upsertRow && !t.isView() {
 			return "", fmt.Errorf("write to %s: upserts need a primary key or unique index on the "+
-				"record's key %q; change the table's key, or primary.key.fields", t.name, names(s.key))
+				"record's key; run `ALTER TABLE %[1]s ADD UNIQUE (%s)`, or correct primary.key.fields",
+				t.name, columnList(s.key))
 		}
 		if name, err = w.prepareSQL(ctx, s.sql(), oids); err != nil {
 			return "", fmt.Errorf("write to %s: %w", t.name, err)
@@ -284,10 +286,27 @@ func (w *writer) send(ctx context.Context) (err error) {
 		return nil
 	}
 	q := w.queued[min(done, len(w.queued)-1)]
-	if w.mayWait(err, q) {
+	switch {
+	case w.mayWait(err, q):
 		return errNeedsSavepoints
+	case hasState(err, unique) && q.captured && w.deletesUndecided && w.updatesUndecided:
+		err = errNeedsMode // an unwrapped update, or a repeated snapshot
 	}
+	err = w.adviseGrant(err, q.route.table)
 	return blame(q.record, fmt.Errorf("write to %s: %w", q.route.table.name, err))
+}
+
+// adviseGrant adds the remedy to an error for a missing privilege.
+func (w *writer) adviseGrant(err error, t *table) error {
+	if !hasState(err, noPrivilege) {
+		return err
+	}
+	privileges := "SELECT, INSERT, UPDATE, DELETE"
+	if w.mode == insertRow && !w.deletes && !w.truncates {
+		privileges = "INSERT"
+	}
+	return fmt.Errorf("%w; if the role lacks a privilege on the table, run `GRANT %s ON %s TO %s`",
+		err, privileges, t.name, connection.Quote(w.hosts[0].User))
 }
 
 func (w *writer) checkResult(q queued, rows int64) error {
