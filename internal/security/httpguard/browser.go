@@ -1,6 +1,8 @@
 package httpguard
 
 import (
+	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -29,6 +31,24 @@ func (h Hosts) Serves(name string) bool {
 	}
 	_, err := netip.ParseAddr(name)
 	return err == nil
+}
+
+// OnlyOwnHost keeps a web site from reading an unauthenticated loopback listener through a browser
+// on this machine. address is what the named setting has configured.
+func OnlyOwnHost(listener net.Listener, address, setting string, next http.Handler) http.Handler {
+	// Clients reach any other address by names that the server cannot know, such as a Service's.
+	if !listener.Addr().(*net.TCPAddr).IP.IsLoopback() {
+		return next
+	}
+	hosts := NewHosts([]string{address})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if name := HostName(r.Host); !hosts.Serves(name) {
+			http.Error(w, fmt.Sprintf("this server does not serve the host name %.253q on loopback; use "+
+				"localhost, or put that name in %s", name, setting), http.StatusMisdirectedRequest)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // HostName returns the canonical name in a Host header.

@@ -96,11 +96,7 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool,
 	mux.HandleFunc("GET /insyncz", func(w http.ResponseWriter, r *http.Request) {
 		writeProbe(w, s.shards.Load().NotInSync(r.Context(), kafka.BrokerID(s.nodeID)))
 	})
-	var handler http.Handler = mux
-	// Scrapers reach any other address by names that the node cannot know, such as a Service's.
-	if listener.Addr().(*net.TCPAddr).IP.IsLoopback() {
-		handler = onlyOwnHost(node.MetricsListener, mux)
-	}
+	handler := httpguard.OnlyOwnHost(listener, node.MetricsListener, config.MetricsListener, mux)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.http = http.Server{Handler: handler, ReadHeaderTimeout: scrapeTimeout,
 		WriteTimeout: 6 * scrapeTimeout, ErrorLog: slog.NewLogLogger(log, slog.LevelWarn),
@@ -108,20 +104,6 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool,
 	log.Always(env.LevelInfo, "metrics at http://"+s.addr+"/metrics")
 	s.running.Go(func() { _ = s.http.Serve(listener) })
 	return s, nil
-}
-
-// onlyOwnHost keeps a web site from reading the metrics through a browser on this machine.
-func onlyOwnHost(address string, next http.Handler) http.Handler {
-	hosts := httpguard.NewHosts([]string{address})
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if name := httpguard.HostName(r.Host); !hosts.Serves(name) {
-			http.Error(w, fmt.Sprintf("the node does not serve the host name %.253q on loopback; use "+
-				"localhost, or put that name in %s", name, config.MetricsListener),
-				http.StatusMisdirectedRequest)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
 }
 
 // Addr returns the listener's host:port, or "".
