@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/internal/base/readable"
+	"odradek/internal/client/connectapi"
 )
 
 // typoDistanceMax is the largest edit distance at which a setting is suggested for an unknown key.
@@ -151,5 +152,7 @@ func (c Config) Prefixed(prefix string) map[string]string {
 	return values
 }
 
-// Format prints only the keys, so that logging a Config reveals no secret.
-func (c Config) Format(f fmt.State, _ rune) { fmt.Fprint(f, slices.Sorted(maps.Keys(c.values))) }
+// Format prints only the keys, without salts, so that logging a Config reveals no secret.
+func (c Config) Format(f fmt.State, _ rune) {
+	fmt.Fprint(f, slices.Sorted(maps.Values(connectapi.MaskNames(c.values))))
+}

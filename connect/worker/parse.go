@@ -112,7 +112,8 @@ func recovered(f func() error) (err error) {
 
 func problems(err error, scrubber *connectapi.Scrubber) (all []control.Problem) {
 	for _, e := range pipeline.Problems(err) {
-		all = append(all, control.Problem{Setting: e.Name, Message: scrubber.Text(e.Message)})
+		all = append(all, control.Problem{
+			Setting: connectapi.MaskName(e.Name), Message: scrubber.Text(e.Message)})
 	}
 	return all
 }

@@ -128,6 +128,13 @@ func (a *restServer) patch(r *http.Request) (response, error) {
 			return nil, connectapi.Errorf(http.StatusNotFound, connectorNotFound, name)
 		}
 		next := a.mask(stored) // as if the client had read the masked config and sent it back
+		var patched map[string]json.RawMessage
+		_ = json.Unmarshal(patch, &patched) // UnmarshalJSON reports the error
+		for setting, masked := range connectapi.MaskNames(stored) {
+			if patched[setting] != nil { // a client that knows a salt can use the stored name
+				delete(next, masked)
+			}
+		}
 		if err := next.UnmarshalJSON(patch); err != nil {
 			return nil, badRequest("Cannot read the request body: %v", err)
 		}
@@ -166,7 +173,7 @@ func (a *restServer) problems(
 	config map[string]string, unresolved []string,
 ) (all []control.Problem) {
 	for _, name := range unresolved {
-		all = append(all, control.Problem{Setting: name, Message: maskRemains})
+		all = append(all, control.Problem{Setting: connectapi.MaskName(name), Message: maskRemains})
 	}
 	for _, p := range a.Operations.Validate(config) {
 		if _, reported := slices.BinarySearch(unresolved, p.Setting); !reported {

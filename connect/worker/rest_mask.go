@@ -12,6 +12,8 @@ import (
 
 const hidden = connectapi.Hidden
 
+func isMasked(text string) bool { return strings.Contains(text, hidden) }
+
 func (a *restServer) pluginOf(config map[string]string) connect.Plugin {
 	// the zero Plugin if the class is unknown
 	plugin, _ := pipeline.Find(a.Plugins, config[classSetting])
@@ -22,29 +24,31 @@ func (a *restServer) pluginOf(config map[string]string) connect.Plugin {
 // user can change a connector's host and keep its secret.
 func (a *restServer) mask(config map[string]string) connectapi.Config {
 	plugin, masked := a.pluginOf(config), connectapi.Config{}
+	shown := connectapi.MaskNames(config)
 	for name, value := range config {
 		if name != nameSetting && name != classSetting {
 			// If the plugin is unknown, treat every setting as secret: this worker cannot tell which are
 			// passwords.
 			value = connectapi.Mask(name, value, plugin.Name == "" || pipeline.Secret(plugin, name))
 		}
-		masked[name] = value
+		masked[shown[name]] = value
 	}
 	return masked
 }
 
-// unmask returns a copy of next with the stored secret restored in each masked value that the
-// client sent back unchanged. It also returns the settings that still contain a mask.
+// unmask returns a copy of next with the stored secret restored in each masked name and value that
+// the client sent back unchanged. It also returns the settings whose values still contain a mask.
 func (a *restServer) unmask(
 	next, stored map[string]string,
 ) (_ map[string]string, unresolved []string) {
-	next, masked := maps.Clone(next), a.mask(stored)
+	next = connectapi.UnmaskNames(next, stored)
+	masked := connectapi.UnmaskNames(a.mask(stored), stored)
 	// Restore secrets only if the plugin is unchanged. Another plugin might not treat the same setting
 	// as a secret, and would reveal it.
 	samePlugin := a.pluginOf(next).Name == a.pluginOf(stored).Name
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		switch {
-		case !strings.Contains(next[name], hidden):
+		case !isMasked(next[name]):
 		case samePlugin && next[name] == masked[name]:
 			next[name] = stored[name]
 		default:

@@ -78,7 +78,8 @@ func (a *restServer) validate(r *http.Request) (response, error) {
 			request[classSetting], class)
 	}
 	config, unresolved := a.unmask(request, nil)
-	if len(unresolved) > 0 { // masked values: a web console is editing a stored connector
+	hasMaskedName := slices.ContainsFunc(slices.Collect(maps.Keys(request)), isMasked)
+	if len(unresolved) > 0 || hasMaskedName { // a web console is editing a stored connector
 		c, err := a.Operations.Get(r.Context(), request[nameSetting])
 		if ignoreNotFound(err) != nil {
 			return response{}, err

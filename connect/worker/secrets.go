@@ -82,6 +82,10 @@ func (r *secretResolver) resolve(
 	var hidden []string
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if isMasked(name) { // the mask would become the salt
+			problems = append(problems, &connect.SettingError{Name: name, Message: connectapi.MaskedName})
+		}
+		hidden = append(hidden, connectapi.NameSecrets(name)...)
 		value := config.ReplaceReferences(settings[name], func(ref config.Reference) string {
 			if size > resolvedBytesMax {
 				return ""

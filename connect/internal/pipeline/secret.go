@@ -23,6 +23,7 @@ func Secret(plugin connect.Plugin, name string) bool {
 	if s.Name == name && implemented(s) || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}
+	name = connectapi.MaskName(name) // the words in a salt mean nothing
 	return connectapi.SuggestsSecret(name) || !implemented(s) && connectapi.MaySuggestSecret(name)
 }
 

@@ -61,7 +61,7 @@ func parseJSON(text []byte) (d CreateRequest, err error) {
 		isComment := strings.Contains(name, "comment") || strings.IndexAny(name, "_#/") == 0
 		if !isComment &&
 			!slices.Contains([]string{"name", "config", "initial_state", "tasks", "type"}, name) {
-			return d, fmt.Errorf(`unknown field %q; settings belong inside "config"`, name)
+			return d, fmt.Errorf(`unknown field %q; settings belong inside "config"`, MaskName(name))
 		}
 	}
 	err = Decode(text, &d)

@@ -34,9 +34,11 @@ func (c *Config) UnmarshalJSON(text []byte) error {
 		case string, json.Number, bool:
 			(*c)[name] = fmt.Sprint(value)
 		case []any:
-			return fmt.Errorf(`setting %q is an array; write a list as one string, such as "a,b"`, name)
+			return fmt.Errorf(`setting %q is an array; write a list as one string, such as "a,b"`,
+				MaskName(name))
 		default:
-			return fmt.Errorf("setting %q is an object; expected a string, number or boolean", name)
+			return fmt.Errorf("setting %q is an object; expected a string, number or boolean",
+				MaskName(name))
 		}
 	}
 	return nil

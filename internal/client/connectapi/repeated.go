@@ -32,7 +32,7 @@ func checkRepeated(settings []config.Property) error {
 		for _, entry := range entries(s.Value) {
 			if !slices.Contains(kept, entry) {
 				return fmt.Errorf("setting %q is repeated, and its last value lacks %.200q; write one "+
-					"list with all entries", s.Key, entry)
+					"list with all entries", MaskName(s.Key), entry)
 			}
 		}
 	}

@@ -83,11 +83,25 @@ func (p deployment) current(ctx context.Context, name string) (connectapi.Config
 	return config, err
 }
 
-func omittedSettings(current, next connectapi.Config) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(current)), func(name string) bool {
-		_, kept := next[name]
-		return kept || name == "name"
-	})
+// omittedSettings compares masked names, because a worker hides the salts that a file has.
+func omittedSettings(current, next connectapi.Config) (omitted []string) {
+	replacements := map[string]int{}
+	for name := range next {
+		if _, kept := current[name]; !kept {
+			replacements[connectapi.MaskName(name)]++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(current)) {
+		if _, kept := next[name]; kept || name == "name" {
+			continue
+		}
+		masked := connectapi.MaskName(name)
+		replacements[masked]--
+		if replacements[masked] < 0 {
+			omitted = append(omitted, masked)
+		}
+	}
+	return omitted
 }
 
 // validate returns the problems that the worker finds in a definition. It ignores those of hidden

@@ -42,7 +42,7 @@ func (r *connectorRequest) auditSettings(s connectorSettings, edited connectapi.
 		switch {
 		case before != nil && after != nil && s.stored[name] == edited[name]:
 		case harmless || types[name] != "" || before != nil && after != nil:
-			r.Audit().Setting(name, before, after)
+			r.Audit().Setting(connectapi.MaskName(name), before, after)
 		default:
 			others++
 		}

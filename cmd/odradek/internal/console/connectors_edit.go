@@ -123,7 +123,8 @@ func (e *connectorEditor) check(r *connectorRequest,
 		for _, c := range result.Configs {
 			types[c.Value.Name] = c.Definition.Type
 			for _, message := range c.Value.Errors {
-				e.Problems = append(e.Problems, settingProblem{c.Value.Name, s.scrubber.Text(message)})
+				e.Problems = append(e.Problems,
+					settingProblem{connectapi.MaskName(c.Value.Name), s.scrubber.Text(message)})
 			}
 		}
 		r.auditSettings(s, d.Config, types)

@@ -33,7 +33,14 @@ func (s connectorSettings) restore(
 ) (_ connectapi.Config, problems []settingProblem) {
 	restored, changed := maps.Clone(edited), s.sensitiveChanges(edited)
 	connectorChanges := slices.DeleteFunc(slices.Clone(changed), transformSetting.MatchString)
+	stored := map[string]string{} // by masked name
+	for name, shown := range connectapi.MaskNames(s.stored) {
+		stored[shown] = s.stored[name]
+	}
 	for _, name := range slices.Sorted(maps.Keys(edited)) {
+		if _, known := stored[name]; !known && strings.Contains(name, connectapi.Hidden) {
+			problems = append(problems, settingProblem{name, connectapi.MaskedName})
+		}
 		relevant := connectorChanges
 		if transformSetting.MatchString(name) {
 			relevant = changed
@@ -47,13 +54,13 @@ func (s connectorSettings) restore(
 			problems = append(problems, settingProblem{name, "Enter this secret again, because changing " +
 				admin.Abbreviate(relevant) + " could send it to another destination."})
 		default:
-			restored[name] = s.stored[name]
+			restored[name] = stored[name]
 		}
 	}
 	if len(problems) > 0 {
 		return nil, problems
 	}
-	return restored, nil
+	return connectapi.UnmaskNames(restored, s.stored), nil
 }
 
 // sensitiveChanges returns the added, changed and removed settings, except for tuning settings.

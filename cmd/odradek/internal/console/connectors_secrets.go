@@ -85,13 +85,15 @@ func readConnectorSettings(ctx context.Context, worker *connectapi.Client,
 
 func (d declarations) mask(stored connectapi.Config) connectorSettings {
 	masked, secrets := connectapi.Config{}, []string{}
-	for name, value := range stored {
-		masked[name] = value
+	for name, shown := range connectapi.MaskNames(stored) {
+		value := stored[name]
 		if name == nameSetting || name == classSetting || pluginSetting.MatchString(name) {
+			masked[name] = value
 			continue
 		}
 		isSecret := d.isSecret(name, value)
-		masked[name] = connectapi.Mask(name, value, isSecret)
+		masked[shown] = connectapi.Mask(name, value, isSecret)
+		secrets = append(secrets, connectapi.NameSecrets(name)...)
 		secrets = append(secrets, connectapi.Secrets(name, value, isSecret)...)
 		secrets = append(secrets, connectapi.EmbeddedPasswords(value)...)
 	}
@@ -105,6 +107,7 @@ func (d declarations) isSecret(name, value string) bool {
 	case "BOOLEAN", "SHORT", "INT", "LONG", "DOUBLE", "CLASS":
 		return false
 	}
+	name = connectapi.MaskName(name) // the words in a salt mean nothing
 	// Exempt names that end in .url: a setting such as token.endpoint.url suggests a secret but holds
 	// only an address.
 	return connectapi.SuggestsSecret(name) && !strings.HasSuffix(name, ".url") ||

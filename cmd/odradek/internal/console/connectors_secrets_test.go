@@ -68,3 +68,22 @@ func TestRestore(t *testing.T) {
 		}
 	}
 }
+
+// Java workers return salts, so the console masks and restores them itself.
+func TestSaltsAreHiddenAndRestored(t *testing.T) {
+	const prefix = "column.mask.hash.MD5.with.salt."
+	stored := connectapi.Config{prefix + "s3cret1": "a", prefix + "s3cret2": "b"}
+	s := declarations{}.mask(stored)
+	if shown := s.text() + s.scrub("bad "+prefix+"s3cret1"); strings.Contains(shown, "s3cret") {
+		t.Errorf("shown: %s", shown)
+	}
+	if restored, problems := s.restore(s.masked); !maps.Equal(restored, stored) {
+		t.Errorf("restored %v: %v", restored, problems)
+	}
+	if _, problems := (connectorSettings{}).restore(s.masked); len(problems) != 2 {
+		t.Errorf("a copy has the problems %v", problems)
+	}
+	if again := (declarations{}).mask(s.masked); !maps.Equal(again.masked, s.masked) {
+		t.Errorf("masked names became %v", again.masked)
+	}
+}
