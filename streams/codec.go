@@ -132,6 +132,11 @@ func (c nullableCodec[T]) PartitionKey(encoded []byte) []byte {
 	return flow.PartitionKey(c.inner, encoded)
 }
 
+// ForInternalData implements flow.Registering.
+func (c nullableCodec[T]) ForInternalData(application string) flow.Codec[*T] {
+	return nullableCodec[T]{flow.ForInternalData[T](c.inner, application)}
+}
+
 // Inner implements flow.Wrapper.
 func (c nullableCodec[T]) Inner() any { return c.inner }
 

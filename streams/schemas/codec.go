@@ -29,10 +29,11 @@ type Codec[T any] struct {
 	err      error
 
 	// These can need the registry, for references. Their first success is kept.
-	format     lazy[format[T]]
-	definition lazy[*serde.Writer]
+	format lazy[format[T]]
+	define func(ctx context.Context, application string) (schema.Definition, error)
 
-	written      atomic.Pointer[written]
+	output       registration
+	internal     sync.Map // from an application to its *internalCodec[T]
 	decoders     sync.Map // from decoderKey to *decoder[T]
 	decoderBytes atomic.Int64
 }
@@ -45,6 +46,13 @@ type format[T any] interface {
 	// written returns the message of a registered schema that append encodes, and a description of
 	// what in the schema decides the payload's bytes.
 	written(registered schema.Schema) (_ schema.Message, layout string, _ error)
+}
+
+// registration is the state of encoding for one purpose.
+type registration struct {
+	application string // empty for output
+	writer      atomic.Pointer[serde.Writer]
+	written     atomic.Pointer[written]
 }
 
 // written is the codec's own schema in the registry.
@@ -111,7 +119,7 @@ func newCodec[T any](r *Registry, subject string, kind schema.Type, list []Optio
 // withText completes a codec whose schema is a text.
 func (c *Codec[T]) withText(text string, bind func(schema.Schema) (format[T], error)) *Codec[T] {
 	d := schema.Definition{Type: c.kind, Text: text, References: c.references}
-	c.definition.compute = func(context.Context) (*serde.Writer, error) { return c.writer(d), nil }
+	c.define = func(context.Context, string) (schema.Definition, error) { return d, nil }
 	c.format.compute = func(ctx context.Context) (format[T], error) {
 		source, err := serde.Source(ctx, c.client, c.subject, d)
 		if err != nil {
@@ -129,9 +137,24 @@ func (c *Codec[T]) withText(text string, bind func(schema.Schema) (format[T], er
 	return c
 }
 
-func (c *Codec[T]) writer(d schema.Definition) *serde.Writer {
-	return &serde.Writer{Subject: c.subject, Definition: d,
+func (c *Codec[T]) writer(ctx context.Context, r *registration) (*serde.Writer, error) {
+	if w := r.writer.Load(); w != nil {
+		return w, nil
+	}
+	d, err := c.define(ctx, r.application)
+	if err != nil {
+		return nil, err
+	}
+	w := &serde.Writer{Subject: c.subject, Definition: d,
 		Register: !c.lookupOnly, Normalize: c.normalize, IgnoreRules: c.ignoreRules}
+	if r.application != "" { // the rules of the codec's subject still apply
+		w.Submit = func(ctx context.Context, d schema.Definition) (int, error) {
+			v, err := c.findOrRegister(ctx, r.application, c.subject, d)
+			return v.ID, err
+		}
+	}
+	r.writer.CompareAndSwap(nil, w)
+	return r.writer.Load(), nil
 }
 
 // explainRule adds the remedy to an error about a rule.
@@ -170,13 +193,13 @@ func (c *Codec[T]) load(ctx context.Context) (f format[T], err error) {
 }
 
 // register returns the format, and the codec's schema in the registry.
-func (c *Codec[T]) register(ctx context.Context) (format[T], *written, error) {
+func (c *Codec[T]) register(ctx context.Context, r *registration) (format[T], *written, error) {
 	f, err := c.load(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	var entry *serde.Entry
-	writer, err := c.definition.get(ctx)
+	writer, err := c.writer(ctx, r)
 	if err == nil {
 		entry, err = c.serde.ByWriter(ctx, writer)
 	}
@@ -186,14 +209,14 @@ func (c *Codec[T]) register(ctx context.Context) (format[T], *written, error) {
 	if err != nil {
 		return nil, nil, c.ownError(explainRule(err))
 	}
-	w := c.written.Load()
+	w := r.written.Load()
 	if w == nil || w.entry != entry {
 		message, _, err := f.written(entry.Schema)
 		if err != nil {
 			return nil, nil, c.ownError(err)
 		}
 		w = &written{entry, serde.AppendPrefix(nil, entry.ID, message)}
-		c.written.Store(w)
+		r.written.Store(w)
 	}
 	return f, w, nil
 }
@@ -203,7 +226,7 @@ func (c *Codec[T]) register(ctx context.Context) (format[T], *written, error) {
 func (c *Codec[T]) Register(ctx context.Context) (id int, err error) {
 	var w *written
 	if err := c.registry.await(ctx, func() (err error) {
-		_, w, err = c.register(ctx)
+		_, w, err = c.register(ctx, &c.output)
 		return err
 	}); err != nil {
 		return 0, err
@@ -213,7 +236,11 @@ func (c *Codec[T]) Register(ctx context.Context) (id int, err error) {
 
 // Append implements streams.Codec. Equal values give equal bytes.
 func (c *Codec[T]) Append(dst []byte, value T) ([]byte, error) {
-	f, w, err := c.register(context.Background())
+	return c.append(&c.output, dst, value)
+}
+
+func (c *Codec[T]) append(r *registration, dst []byte, value T) ([]byte, error) {
+	f, w, err := c.register(context.Background(), r)
 	if err != nil {
 		return dst, err
 	}

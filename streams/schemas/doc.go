@@ -7,8 +7,10 @@
 //	streams.From(t, "orders", streams.String, orders)
 //
 // A codec reads data of any registered schema that fits its own. It registers its own schema in its
-// subject when it first encodes, also for a store or a repartition topic. For reading, the subject
-// selects only the context. Keys need [Key].
+// subject when it first encodes for an output. Stores and repartition topics add nothing to that
+// subject: if it lacks the schema, they register it in APPLICATION-NAME-internal-value, where NAME
+// is the subject without "-value". For reading, the subject selects only the context. Keys need
+// [Key].
 //
 // A codec also reads an ID or GUID from the header __value_schema_id or __key_schema_id, which it
 // removes from the record. It drops the fields that its schema or type lacks.

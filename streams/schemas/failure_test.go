@@ -139,13 +139,13 @@ func TestOnlyTheRecordsFaultsAreSkipped(t *testing.T) {
 	streamstest.Input(d, "in", streams.String, streams.String).Pipe("a", "\x00\x00\x00\x00\x09")
 	in := streamstest.Input(d, "in", streams.String, orders)
 	in.Pipe("a", Order{})
-	suite.Must(schemas.Avro[string](r, "taken", `"string"`).Register(background))
+	suite.Must(schemas.Avro[string](r, "app-taken-internal-value", `"string"`).Register(background))
 	for _, c := range []struct {
 		codec     streams.Codec[Order]
 		key, want string
 	}{
 		{schemas.Avro[Order](schemas.InMemory(), "orders", orderSchema), "a", "decode stored value"},
-		{schemas.Avro[Order](r, "taken", orderSchema), "b", `subject "taken"`},
+		{schemas.Avro[Order](r, "taken", orderSchema), "b", `subject "app-taken-internal-value"`},
 		{schemas.Avro[Order](r, "new", orderSchema, schemas.LookupOnly()), "b", "LookupOnly"},
 	} {
 		d.Upgrade(keeping(c.codec))

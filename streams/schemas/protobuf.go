@@ -14,7 +14,6 @@ import (
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/protobuf"
-	"odradek/internal/schema/serde"
 )
 
 // Protobuf returns a codec for a generated message type, such as *orderpb.Order. Its schema is the
@@ -32,20 +31,20 @@ func Protobuf[T proto.Message](r *Registry, subject string, options ...Option) *
 	}
 	f := protobufFormat[T]{zero.ProtoReflect().Type()}
 	c.format.compute = func(context.Context) (format[T], error) { return f, nil }
-	c.definition.compute = func(ctx context.Context) (*serde.Writer, error) {
+	c.define = func(ctx context.Context, application string) (schema.Definition, error) {
 		known := map[string]schema.Reference{}
 		for _, reference := range c.references {
 			known[reference.Name] = reference
 		}
-		d, err := c.defineFile(ctx, f.Descriptor().ParentFile(), known)
-		return c.writer(d), err
+		return c.defineFile(ctx, application, f.Descriptor().ParentFile(), known)
 	}
 	return c
 }
 
 // defineFile returns the definition of a file, after registering those imports that are not known.
 func (c *Codec[T]) defineFile(
-	ctx context.Context, file protoreflect.FileDescriptor, known map[string]schema.Reference,
+	ctx context.Context, application string, file protoreflect.FileDescriptor,
+	known map[string]schema.Reference,
 ) (d schema.Definition, err error) {
 	for i := range file.Imports().Len() {
 		imported := file.Imports().Get(i).FileDescriptor
@@ -53,7 +52,7 @@ func (c *Codec[T]) defineFile(
 		if _, ok := known[path]; !ok && protobuf.Builtin(path) {
 			continue
 		} else if !ok {
-			if known[path], err = c.registerImport(ctx, imported, known); err != nil {
+			if known[path], err = c.registerImport(ctx, application, imported, known); err != nil {
 				return d, fmt.Errorf("import %q: %w", path, err)
 			}
 		}
@@ -65,21 +64,19 @@ func (c *Codec[T]) defineFile(
 }
 
 func (c *Codec[T]) registerImport(
-	ctx context.Context, file protoreflect.FileDescriptor, known map[string]schema.Reference,
+	ctx context.Context, application string, file protoreflect.FileDescriptor,
+	known map[string]schema.Reference,
 ) (schema.Reference, error) {
 	if file.IsPlaceholder() {
 		return schema.Reference{}, errors.New("the program lacks its descriptor; pass schemas.Reference")
 	}
-	subject := schema.Qualify(c.subject, file.Path())
-	d, err := c.defineFile(ctx, file, known)
-	if err == nil && !c.lookupOnly {
-		_, err = c.client.Register(ctx, subject, d, c.normalize)
+	d, err := c.defineFile(ctx, application, file, known)
+	if err != nil {
+		return schema.Reference{}, err
 	}
-	var v schema.Version
-	if err == nil {
-		v, err = c.client.Lookup(ctx, subject, d, c.normalize)
-	}
-	return schema.Reference{Name: file.Path(), Subject: file.Path(), Version: v.Version}, err
+	v, err := c.findOrRegister(ctx, application, schema.Qualify(c.subject, file.Path()), d)
+	_, subject := schema.SplitSubject(v.Subject)
+	return schema.Reference{Name: file.Path(), Subject: subject, Version: v.Version}, err
 }
 
 type protobufFormat[T proto.Message] struct{ protoreflect.MessageType }

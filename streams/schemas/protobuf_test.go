@@ -8,6 +8,7 @@ import (
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/protobuf"
+	"odradek/internal/schema/serde"
 )
 
 func describe(t *testing.T, text string, imports ...schema.Import) protoreflect.MessageDescriptor {
@@ -29,11 +30,12 @@ func TestImportsAreRegistered(t *testing.T) {
 		schema.Import{Name: "shop/line.proto",
 			Text: proto3 + `import "money.proto"; message Line { Money price = 1; }`})
 	c := newCodec[any](InMemory(), ":.test:orders", schema.Protobuf, nil)
-	d, err := c.defineFile(t.Context(), order.ParentFile(), map[string]schema.Reference{})
+	d, err := c.defineFile(t.Context(), "", order.ParentFile(), map[string]schema.Reference{})
 	if err != nil || len(d.References) != 2 {
 		t.Fatal(d, err)
 	}
-	entry, err := c.serde.ByWriter(t.Context(), c.writer(d))
+	entry, err := c.serde.ByWriter(t.Context(),
+		&serde.Writer{Subject: c.subject, Definition: d, Register: true})
 	if err != nil || entry.ID != 3 {
 		t.Fatal(entry, err)
 	}

@@ -43,8 +43,10 @@ type Coder[T any] struct {
 	input  bool // it decodes the records of a user's topic
 }
 
-// NewCoder returns a coder. The argument what names the data in errors, such as "key".
+// NewCoder returns a coder that encodes for the application itself. The argument what names the
+// data in errors, such as "key".
 func NewCoder[T any](op *task.Operator, what string, codec Codec[T]) *Coder[T] {
+	codec = ForInternalData(codec, op.Application())
 	return &Coder[T]{op: op, codec: codec, what: what, buffer: []byte{}}
 }
 
@@ -53,6 +55,13 @@ func NewCoder[T any](op *task.Operator, what string, codec Codec[T]) *Coder[T] {
 //go:noinline
 func (c Codecs[K, V]) Coders(op *task.Operator) (*Coder[K], *Coder[V]) {
 	return NewCoder(op, "key", c.Key), NewCoder(op, "value", c.Value)
+}
+
+// OutputCoders is Coders for a user's topic.
+func (c Codecs[K, V]) OutputCoders(op *task.Operator) (*Coder[K], *Coder[V]) {
+	keys, values := c.Coders(op)
+	values.codec = c.Value // key codecs register nothing
+	return keys, values
 }
 
 // Append appends the encoding of value to dst.

@@ -17,6 +17,20 @@ func As[T any](codec any) (T, bool) {
 	}
 }
 
+// Registering is a codec that registers its schema, or one that contains such a codec.
+type Registering[T any] interface {
+	// ForInternalData returns a codec with the same encoding, which adds nothing to a user's subject.
+	ForInternalData(application string) Codec[T]
+}
+
+// ForInternalData returns any codec as it is used for the stores and topics of an application.
+func ForInternalData[T any](codec Codec[T], application string) Codec[T] {
+	if registering, ok := codec.(Registering[T]); ok {
+		return registering.ForInternalData(application)
+	}
+	return codec
+}
+
 // Checked is a codec that can be misconfigured, or unfit for keys.
 type Checked interface{ CheckCodec(key bool) error }
 

@@ -30,7 +30,7 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 	node := in.Node.Builder.AddNode(kind, in.Node)
 	node.Writes = to.Topic
 	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
-		keys, values := codecs.Coders(op)
+		keys, values := codecs.OutputCoders(op)
 		ids := idHeadersOf(codecs.Key, codecs.Value)
 		spelling := newOutputSpelling(codecs.Key)
 		var out *task.Sink
@@ -75,10 +75,11 @@ func openSink[K, V any](
 	keyer, _ := codecs.Key.(PartitionKeyer)
 	_, counted := codecs.Value.(Presence[V])
 	return func(op *task.Operator) func(Record[K, V]) {
-		keys, values := codecs.Coders(op)
+		keys, values := codecs.OutputCoders(op)
 		out, ids := op.Sink(), idHeadersOf(codecs.Key, codecs.Value)
 		spelling := newOutputSpelling(codecs.Key)
 		if topic.Repartition {
+			keys, values = codecs.Coders(op)
 			spelling.spelled = nil
 		}
 		return func(r Record[K, V]) {
@@ -96,9 +97,10 @@ func openSink[K, V any](
 			if input := op.Step().Record.Value; counted && value != nil && input != nil {
 				value = input
 			}
-			out.Send(partitionKey, gateway.Record{
+			record := gateway.Record{
 				Key: key, Value: value, Headers: ids.strip(r.Headers), Timestamp: r.Time,
-			})
+			}
+			out.Send(partitionKey, record)
 		}
 	}
 }

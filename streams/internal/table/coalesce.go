@@ -100,8 +100,9 @@ type overwritten[V any] struct {
 
 func newCoalescer[K, V any](op *task.Operator, codecs flow.Codecs[K, V]) *coalescer[K, V] {
 	c := &coalescer[K, V]{
-		op: op, keys: flow.NewCoder(op, "key", codecs.Key), values: codecs.Value,
-		index: map[string]int{}, heldLength: op.Volatile(0), undoLength: op.Volatile(0),
+		op: op, keys: flow.NewCoder(op, "key", codecs.Key),
+		values: flow.ForInternalData(codecs.Value, op.Application()),
+		index:  map[string]int{}, heldLength: op.Volatile(0), undoLength: op.Volatile(0),
 	}
 	op.BeforeStep(c.beginStep)
 	op.OnRollback(c.rollback)

@@ -74,6 +74,11 @@ func (c deltaCodec[V]) Append(dst []byte, d Delta[V]) (_ []byte, err error) {
 	return dst, nil
 }
 
+// ForInternalData implements flow.Registering.
+func (c deltaCodec[V]) ForInternalData(application string) flow.Codec[Delta[V]] {
+	return deltaCodec[V]{flow.ForInternalData(c.values, application)}
+}
+
 // Decode implements flow.Codec.
 func (c deltaCodec[V]) Decode(data []byte) (d Delta[V], err error) {
 	const malformed = "malformed table update: only GroupTableBy may write to its internal topic"

@@ -170,6 +170,9 @@ func (o *Operator) StreamTime() int64 { return o.task.streamTime }
 // Step returns the current step, read-only.
 func (o *Operator) Step() *Step { return &o.task.step }
 
+// Application returns the ID of the application.
+func (o *Operator) Application() string { return o.task.config.Graph.Application }
+
 // Partition returns the task's partition.
 func (o *Operator) Partition() int32 { return o.task.config.Partition }
 

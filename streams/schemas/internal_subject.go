@@ -1,0 +1,73 @@
+package schemas
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"odradek/internal/schema"
+	"odradek/streams/internal/flow"
+)
+
+// internalCodec is a codec as one application uses it for its stores and repartition topics. They
+// often inherit the codec of an input, whose subject is its producer's. A version that the
+// application added there could be incompatible, or become the latest one that others write with.
+type internalCodec[T any] struct {
+	*Codec[T]
+	own registration
+}
+
+// ForInternalData is for package streams. It returns the codec for an application's own data.
+func (c *Codec[T]) ForInternalData(application string) flow.Codec[T] {
+	internal, known := c.internal.Load(application)
+	if !known {
+		internal, _ = c.internal.LoadOrStore(application,
+			&internalCodec[T]{Codec: c, own: registration{application: application}})
+	}
+	return internal.(*internalCodec[T])
+}
+
+// Append implements streams.Codec.
+func (c *internalCodec[T]) Append(dst []byte, value T) ([]byte, error) {
+	return c.append(&c.own, dst, value)
+}
+
+// findOrRegister returns the version of a schema in a subject. It registers a missing schema there,
+// or in a subject of the application if that is not empty. A registry gives a schema the same ID in
+// all subjects of a context, so the choice does not change the encoding.
+func (c *Codec[T]) findOrRegister(
+	ctx context.Context, application, subject string, d schema.Definition,
+) (schema.Version, error) {
+	if c.lookupOnly {
+		return c.client.Lookup(ctx, subject, d, c.normalize)
+	}
+	if application != "" {
+		v, err := c.client.Lookup(ctx, subject, d, c.normalize)
+		if !errors.Is(err, schema.ErrNotFound) {
+			return v, err
+		}
+		subject = internalSubject(application, subject)
+	}
+	_, err := c.client.Register(ctx, subject, d, c.normalize)
+	if application != "" && errors.Is(err, schema.ErrRejected) {
+		err = fmt.Errorf("subject %q has the schemas of the stored data: %w; use a compatible schema, "+
+			"or reset the application and delete that subject", subject, err)
+	}
+	if err != nil {
+		return schema.Version{}, err
+	}
+	v, err := c.client.Lookup(ctx, subject, d, c.normalize)
+	if errors.Is(err, schema.ErrNotFound) { // another product's instance can lag
+		err = fmt.Errorf("%w: it does not serve the new schema yet", schema.ErrUnavailable)
+	}
+	return v, err
+}
+
+// internalSubject is named like the subject of an internal topic, so that the ACL for the
+// application's topics covers it.
+func internalSubject(application, subject string) string {
+	context, name := schema.SplitSubject(subject)
+	name = strings.TrimSuffix(name, "-value")
+	return schema.JoinSubject(context, application+"-"+name+"-internal-value")
+}
