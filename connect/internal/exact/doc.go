@@ -4,7 +4,8 @@
 //
 // The header is a JSON array of notes, each about one field. A note must never reveal or restore a
 // value that was masked, replaced or removed. Transforms therefore move and drop notes with their
-// fields, and a checksum invalidates a note whose field another program has changed.
+// fields, and a checksum invalidates a note whose field another program has changed. Stream
+// applications drop such notes; see streams/internal/flow/codec_exact.go.
 //
 // A note is needed for an interval with days or months, a time beyond 64 bits of its unit, a
 // numeric NaN or infinity, trailing zeros without a declared scale, a bit string that has

@@ -54,7 +54,8 @@ func (n Note) Schema() *data.Schema { return timeSchemas[n.Type] }
 // scratch holds the buffers for checksum, which runs for every note of every record.
 var scratch = sync.Pool{New: func() any { return new([]byte) }}
 
-// checksum is the same before and after the JSON converter, with or without schemas.
+// checksum is the same before and after the JSON converter, with or without schemas. Stream
+// applications compute it too.
 func checksum(v data.Value, format data.JSONFormat) uint32 {
 	if v.Data == nil {
 		return 0

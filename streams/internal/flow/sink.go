@@ -43,6 +43,7 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 				Key: keys.EncodeNullable(r.Key, r.NullKey), Value: values.EncodeNullable(r.Value, r.NullValue),
 				Headers: ids.strip(r.Headers), Timestamp: r.Time,
 			}
+			record.Headers = withoutStaleNotes(record, &op.Step().Record)
 			if to.Topic == nil {
 				out = op.Route(to.TopicFor(r))
 			}
@@ -100,6 +101,7 @@ func openSink[K, V any](
 			record := gateway.Record{
 				Key: key, Value: value, Headers: ids.strip(r.Headers), Timestamp: r.Time,
 			}
+			record.Headers = withoutStaleNotes(record, &op.Step().Record)
 			out.Send(partitionKey, record)
 		}
 	}
