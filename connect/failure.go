@@ -84,3 +84,19 @@ func (t *Task) ReportWaiting(input string) {
 		t.OnWaiting(input)
 	}
 }
+
+// ReportRetry counts an error that the connector retries by itself, without failing its task.
+func (t *Task) ReportRetry() {
+	if t.OnRetry != nil {
+		t.OnRetry()
+	}
+}
+
+// ReportCaughtUp reports that a source has committed all the data that existed at the given time.
+// The task's metric of delay is the age of the latest such time, so call it every few seconds, also
+// when idle. The first call starts the metric at 0, even if its time is zero.
+func (t *Task) ReportCaughtUp(at time.Time) {
+	if t.OnCaughtUp != nil {
+		t.OnCaughtUp(at)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"log/slog"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -35,6 +36,10 @@ type Task struct {
 	OnPart, OnLoss func(part string, cause error)
 	// OnWaiting, if set, receives the calls of ReportWaiting in the same way.
 	OnWaiting func(input string)
+	// OnRetry and OnCaughtUp receive those of ReportRetry and ReportCaughtUp. They are nil if the
+	// worker has no metrics.
+	OnRetry    func()
+	OnCaughtUp func(at time.Time)
 
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset

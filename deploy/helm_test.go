@@ -173,7 +173,7 @@ func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 	n.shell("! odradek topics create orders") // fails on purpose, so that the error metric has data
 	n.shell("odradek topics create events --if-not-exists -c remote.storage.enable=true")
 
-	p.checkRules(string(rules))
+	p.checkRules(string(rules), "odradek")
 	p.checkDashboard(r["ConfigMap/odradek-dashboard"].Data["odradek.json"], job)
 	p.await(`ALERTS{alertname="OdradekCertificateExpiring",alertstate="firing"}`)
 }

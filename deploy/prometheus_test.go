@@ -29,13 +29,21 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-type rule struct{ Alert, Expr string }
+type rule struct{ Group, Alert, Expr string }
 
 func parseRules(t *testing.T, text string) (rules []rule) {
-	var file struct{ Groups []struct{ Rules []rule } }
+	var file struct {
+		Groups []struct {
+			Name  string
+			Rules []rule
+		}
+	}
 	suite.NoError(t, yaml.Unmarshal([]byte(text), &file))
 	for _, group := range file.Groups {
-		rules = append(rules, group.Rules...)
+		for _, r := range group.Rules {
+			r.Group = group.Name
+			rules = append(rules, r)
+		}
 	}
 	return rules
 }
@@ -81,14 +89,17 @@ func (p *prometheus) await(query string) {
 }
 
 var (
-	selector  = regexp.MustCompile(`\w+\{[^}]*\}`)
+	selector  = regexp.MustCompile(`\w+\{[^}]*\}|odradek_connect_\w+`)
 	threshold = regexp.MustCompile(`(==|<|>) (\d)`)
 )
 
 // checkRules finds rules that can never fire, because a metric is missing or labels do not match.
-// With its thresholds disabled, every rule must return a series.
-func (p *prometheus) checkRules(text string) {
+// With its thresholds disabled, every rule of the group must return a series.
+func (p *prometheus) checkRules(text, group string) {
 	for _, r := range parseRules(p.t, text) {
+		if r.Group != group {
+			continue
+		}
 		for _, series := range selector.FindAllString(r.Expr, -1) {
 			p.await(series)
 		}

@@ -49,6 +49,7 @@ func (s *sink) send(ctx context.Context, p *partition, r request) (res response,
 			s.severalTopics && !f.shared && !f.rejected && s.now().Sub(began)+delay > maxSharedWait:
 			return res, &connect.DelayError{Delay: delay, Err: f}
 		}
+		s.task.ReportRetry()
 		s.task.Logger.Warn("request failed; retrying", "error", f, "delay", delay.Round(time.Millisecond))
 		if err := s.pause(ctx, delay); err != nil {
 			return res, err

@@ -45,6 +45,7 @@ type source struct {
 	discovery   discovery
 	settings    topicSettings
 	progress    progress
+	delay       delayMeter
 	inbound     inboundMaps
 	targetLogs  clusterLogs
 	origin      connect.Header
@@ -85,6 +86,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	if !task.Config.Bool("enabled") {
 		return idle{}, nil
 	}
+	task.ReportCaughtUp(time.Time{}) // the delay also grows if the source cannot be opened
 	ctx, cancel := withAdminTimeout(ctx, task)
 	defer cancel()
 	l, err := openLink(ctx, task)
@@ -184,6 +186,7 @@ func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 		return connect.Batch{}, err
 	}
 	s.progress.enqueue(s.batch, s.spans)
+	s.measureDelay()
 	return s.batch, nil
 }
 
@@ -407,6 +410,7 @@ func (s *source) Committed(_ context.Context, commit connect.Commit) error {
 
 // Close implements connect.Source.
 func (s *source) Close() error {
+	s.delay.close()
 	s.consumer.Close()
 	return errors.Join(s.progress.flush(), s.link.Close())
 }

@@ -58,6 +58,8 @@ type Config struct {
 
 	// Logger defaults to slog.Default.
 	Logger *slog.Logger
+	// Metrics, if set, receives the state of the tasks. Serve creates one by default.
+	Metrics *Metrics
 
 	foreground bool
 	properties javaconfig.Worker

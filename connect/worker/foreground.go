@@ -51,7 +51,7 @@ type Progress struct {
 // progress, if not nil, is called a few times per second and at the end. It must not block.
 func RunConnector(
 	ctx context.Context, config Config, settings map[string]string, progress func(Progress),
-) error {
+) (err error) {
 	w, err := newRun(config, settings["name"])
 	if err != nil {
 		return err
@@ -62,18 +62,20 @@ func RunConnector(
 	}
 	hc := herder.Config{Only: p.Name}
 	var latest herder.Snapshot
-	if progress != nil {
-		var reported time.Time
-		defer func() {
-			if !reported.IsZero() {
-				progress(summarize(p, latest))
-			}
-		}()
-		hc.Observe = func(s herder.Snapshot) {
-			if latest = s; time.Since(reported) >= progressInterval {
-				reported = time.Now()
-				progress(summarize(p, s))
-			}
+	var reported time.Time
+	defer func() {
+		w.config.Metrics.endRun(p.Name, err)
+		if !reported.IsZero() {
+			progress(summarize(p, latest))
+		}
+	}()
+	w.config.Metrics.observeRun(p, latest)
+	hc.Observe = func(s herder.Snapshot) {
+		latest = s
+		w.config.Metrics.observeRun(p, s)
+		if progress != nil && time.Since(reported) >= progressInterval {
+			reported = time.Now()
+			progress(summarize(p, s))
 		}
 	}
 	for {

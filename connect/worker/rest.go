@@ -34,7 +34,8 @@ type API struct {
 }
 
 // Serve runs a worker with Kafka Connect's REST API, and returns nil after ctx is done. It closes
-// the listener. Config.ID defaults to the host name and the listener's port.
+// the listener. Config.ID defaults to the host name and the listener's port. Whoever may view the
+// connectors may also read /metrics.
 func Serve(ctx context.Context, listener net.Listener, config Config, api API) error {
 	defer listener.Close()
 	if config.ID == "" {
@@ -44,6 +45,9 @@ func Serve(ctx context.Context, listener net.Listener, config Config, api API) e
 			return fmt.Errorf("choose a worker ID: %w; set one explicitly", err)
 		}
 		config.ID = net.JoinHostPort(host, port)
+	}
+	if config.Metrics == nil {
+		config.Metrics = new(Metrics)
 	}
 	w, err := New(config)
 	if err != nil {
@@ -55,7 +59,7 @@ func Serve(ctx context.Context, listener net.Listener, config Config, api API) e
 	}
 	defer client.Close()
 	server := &restServer{Operations: w.operations, Plugins: config.Plugins, Logger: w.config.Logger,
-		Users: maps.Clone(api.Users), SetLogLevel: api.SetLogLevel,
+		Users: maps.Clone(api.Users), SetLogLevel: api.SetLogLevel, Metrics: config.Metrics,
 		ClusterID: func(ctx context.Context) (string, error) {
 			metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)
 			return metadata.Cluster, err

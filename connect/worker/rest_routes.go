@@ -31,6 +31,7 @@ const kafkaVersion = "4.3.0"
 type restServer struct {
 	Operations control.Operations
 	Plugins    []connect.Plugin
+	Metrics    *Metrics
 	ClusterID  func(context.Context) (string, error)
 	// Users maps user names to passwords. If it is empty, only local clients are served.
 	Users       map[string]string
@@ -83,6 +84,7 @@ func (a *restServer) routes() http.Handler {
 		mux.Handle(path, r)
 		mux.Handle(path+"/{$}", r)
 	}
+	mux.Handle("GET /metrics", a.Metrics)
 	mux.Handle("/{$}", route{"GET": a.root})
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		writeError(w, connectapi.StatusError(http.StatusNotFound))

@@ -71,6 +71,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		return errors.New("the worker has already run; create another")
 	}
 	defer close(w.stopped)
+	w.observe(herder.Snapshot{})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := openCluster(ctx, &w.config)
@@ -92,10 +93,9 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	w.forOffsets <- c
 	defer release(w.forOffsets)
-	defer w.member.Store(false)
+	defer w.observe(herder.Snapshot{})
 	for {
-		err := w.runHerder(ctx,
-			herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
+		err := w.runHerder(ctx, herder.Config{Observe: w.observe},
 			func(t *herder.Task) map[string]string { return t.Config })
 		if !errors.Is(err, herder.ErrRestored) {
 			return err
@@ -104,6 +104,11 @@ func (w *Worker) Run(ctx context.Context) error {
 			return unlessStopped(ctx, err)
 		}
 	}
+}
+
+func (w *Worker) observe(s herder.Snapshot) {
+	w.member.Store(s.Member)
+	w.config.Metrics.observe("", s)
 }
 
 // reload repeats the steps of the startup that depend on the internal topics.
@@ -161,9 +166,14 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	}
 	w.inheritTopics(t)
 	p.Spec = w.warnOfOtherGroups(*p.Spec)
+	shared := w.newTask(p, t.Index, t.Count)
+	if w.config.Metrics != nil {
+		shared.OnRetry = t.CountRetry
+		shared.OnCaughtUp = t.ReportCaughtUp
+	}
 	return p.call(func() error {
 		return runTask(ctx, task.Config{
-			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
+			Spec: p.Spec, Task: shared, Owner: t,
 			OffsetTopic: w.config.OffsetTopic, TransactionalID: t.TransactionalID,
 			InstanceID: t.TransactionalID, SessionTimeout: w.config.SessionTimeout,
 			Foreground: w.config.foreground, Redact: p.scrubber.Text,

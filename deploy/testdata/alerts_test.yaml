@@ -749,3 +749,151 @@ tests:
               summary: a closes connections for lack of memory or descriptors.
               description: Its log names the application that has the most, and the remedy.
       - {alertname: OdradekConnectionsShed, eval_time: 25m}
+
+  - name: ConnectDown
+    interval: 1m
+    input_series:
+      - series: up{job="connect",instance="a"}
+        values: 1x9 0x60
+      - series: up{job="connectivity",instance="b"}
+        values: 1x9 0x60
+    alert_rule_test:
+      - {alertname: OdradekConnectDown, eval_time: 11m}
+      - alertname: OdradekConnectDown
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: connect, instance: a}
+            exp_annotations:
+              summary: a runs connectors and cannot be scraped.
+              description: Read its log. `connect run` exits once all its connectors have halted.
+
+  - name: ConnectWorkerNotReady
+    interval: 1m
+    input_series:
+      - series: odradek_connect_worker_ready{instance="a"}
+        values: 1x9 0x60
+    alert_rule_test:
+      - {alertname: OdradekConnectWorkerNotReady, eval_time: 14m}
+      - alertname: OdradekConnectWorkerNotReady
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Worker a is not a member of its group.
+              description: Read its log, and check that it can reach the brokers.
+
+  - name: ConnectorHalted
+    interval: 1m
+    input_series:
+      - series: odradek_connect_task_halted{connector="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekConnectorHalted, eval_time: 9m}
+      - alertname: OdradekConnectorHalted
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, connector: a}
+            exp_annotations:
+              summary: Connector a or a part of it has halted.
+              description: Run `odradek connect status`, which names the cause and the remedy.
+
+  - name: ConnectorLostData
+    interval: 1m
+    input_series:
+      - series: odradek_connect_losses_total{connector="a"}
+        values: _x10 1x60
+      - series: odradek_connect_losses_total{connector="fine"}
+        values: 0x70
+    alert_rule_test:
+      - {alertname: OdradekConnectorLostData, eval_time: 9m}
+      - alertname: OdradekConnectorLostData
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, connector: a}
+            exp_annotations:
+              summary: Connector a has reported a loss of data.
+              description: Search its log for "data was lost". Restart it to clear this alert.
+
+  - name: ConnectorFailing
+    interval: 1m
+    input_series:
+      - series: odradek_connect_task_state{connector="failed",state="FAILED"}
+        values: 0x9 1x60
+      - series: odradek_connect_task_halted{connector="failed"}
+        values: 0x70
+      - series: odradek_connect_failures_total{connector="flapping"}
+        values: 0x9 1+1x60
+      - series: odradek_connect_task_halted{connector="flapping"}
+        values: 0x70
+      - series: odradek_connect_retries_total{connector="retrying"}
+        values: 0x9 1+1x60
+      - series: odradek_connect_task_halted{connector="retrying"}
+        values: 0x70
+      - series: odradek_connect_failures_total{connector="recovered"}
+        values: 0x9 1+1x3 4x56
+      - series: odradek_connect_task_halted{connector="recovered"}
+        values: 0x70
+      - series: odradek_connect_task_state{connector="paused",state="PAUSED"}
+        values: 0x9 1x60
+      - series: odradek_connect_task_halted{connector="paused"}
+        values: 0x70
+      - series: odradek_connect_task_state{connector="halted",state="FAILED"}
+        values: 0x9 1x60
+      - series: odradek_connect_task_halted{connector="halted"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekConnectorFailing, eval_time: 19m}
+      - alertname: OdradekConnectorFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, connector: failed}
+            exp_annotations:
+              summary: Connector failed or a part of it keeps failing.
+              description: It is retried. Run `odradek connect status`, and read its log.
+          - exp_labels: {severity: warning, connector: flapping}
+            exp_annotations:
+              summary: Connector flapping or a part of it keeps failing.
+              description: It is retried. Run `odradek connect status`, and read its log.
+          - exp_labels: {severity: warning, connector: retrying}
+            exp_annotations:
+              summary: Connector retrying or a part of it keeps failing.
+              description: It is retried. Run `odradek connect status`, and read its log.
+
+  - name: ConnectorRejectsRecords
+    interval: 1m
+    input_series:
+      - series: odradek_connect_rejected_records_total{connector="new"}
+        values: _x10 3x60
+      - series: odradek_connect_rejected_records_total{connector="old"}
+        values: 0x9 3x60
+    alert_rule_test:
+      - {alertname: OdradekConnectorRejectsRecords, eval_time: 9m}
+      - alertname: OdradekConnectorRejectsRecords
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, connector: new}
+            exp_annotations:
+              summary: Connector new skips records.
+              description: Read its log and its dead-letter topic.
+          - exp_labels: {severity: warning, connector: old}
+            exp_annotations:
+              summary: Connector old skips records.
+              description: Read its log and its dead-letter topic.
+      - {alertname: OdradekConnectorRejectsRecords, eval_time: 30m}
+
+  - name: MirrorDelayed
+    interval: 1m
+    input_series:
+      - series: odradek_connect_delay_seconds{connector="a"}
+        values: 0x9 61+60x60
+      - series: odradek_connect_delay_seconds{connector="idle"}
+        values: 0x70
+    alert_rule_test:
+      - {alertname: OdradekMirrorDelayed, eval_time: 14m}
+      - alertname: OdradekMirrorDelayed
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, connector: a}
+            exp_annotations:
+              summary: Mirror a is more than a minute behind its source.
+              description: Run `odradek connect status`, and check both clusters and their network.

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"time"
 
-	"odradek/connect/internal/control"
 	"odradek/core/order"
 	"odradek/internal/client/gateway"
 )
@@ -48,15 +47,6 @@ type Config struct {
 	OnlySpec Spec
 	// Survived is set if this process ran that connector before a restore, which may have lost it.
 	Survived bool
-}
-
-// Snapshot is the state of a worker.
-type Snapshot struct {
-	Member bool // the worker has joined the group and can reach the coordinator
-	Tasks  []control.Task
-	// The totals include tasks that the worker no longer has.
-	Records, Rejected, Losses int64
-	Failures                  int
 }
 
 // Herder runs a worker's share of the tasks.
@@ -199,17 +189,4 @@ func (h *Herder) manages(name string) bool { return h.config.Only == "" || h.con
 func (h *Herder) replaced() bool {
 	return h.config.Only != "" &&
 		!bytes.Equal(encode(h.view.connector(h.config.Only).Spec), encode(h.config.OnlySpec))
-}
-
-func (h *Herder) observe() {
-	if h.config.Observe == nil {
-		return
-	}
-	s := h.totals
-	s.Tasks = nil
-	s.Member = len(h.group.members) > 0 && !h.group.cutOff
-	for _, o := range h.owned.Entries() {
-		s.Tasks = append(s.Tasks, o.status.Task)
-	}
-	h.config.Observe(s)
 }

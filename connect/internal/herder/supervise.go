@@ -40,6 +40,10 @@ type ownedTask struct {
 
 	status, published status
 	publishedAt       time.Time
+
+	// See TaskSnapshot.
+	retries  int64
+	caughtUp time.Time
 }
 
 // run is the herder's state for one running Task.
@@ -148,6 +152,7 @@ func (h *Herder) collect(o *ownedTask) {
 	}
 	report, s := o.run.task.takeReport(), &o.status.Task
 	o.run.confirms = report.confirms
+	o.measure(report, h.gateway.Now())
 	s.Records += report.records
 	s.Rejected += report.rejected
 	s.Losses += report.losses

@@ -47,6 +47,8 @@ type report struct {
 
 	// These cover the time since the previous report.
 	records, rejected, losses int64
+	retries                   int64
+	caughtUp                  *time.Time
 	failures                  int
 	topics                    []gateway.Topic
 	halts                     []halt

@@ -90,6 +90,7 @@ func (r *runner) backOff(err error) error {
 	if !retry {
 		return err
 	}
+	r.Task.ReportRetry()
 	r.Task.Logger.Warn("task will retry from its committed offsets", "error", err, "delay", delay)
 	return r.gateway.Sleep(delay)
 }

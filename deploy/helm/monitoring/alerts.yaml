@@ -1,4 +1,5 @@
 # Prometheus alert rules. Use one scrape job per cluster, with a name that starts with "odradek".
+# Connectors need a job of their own, named "connect" or "connect-NAME".
 # The delays outlast a normal restart. Unit tests: deploy/testdata/alerts_test.yaml.
 groups:
   - name: odradek
@@ -392,3 +393,72 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closes connections for lack of memory or descriptors."
           description: Its log names the application that has the most, and the remedy.
+
+  - name: odradek-connect
+    rules:
+      - alert: OdradekConnectDown
+        expr: up{job=~"connect(-.*)?"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} runs connectors and cannot be scraped."
+          description: Read its log. `connect run` exits once all its connectors have halted.
+
+      - alert: OdradekConnectWorkerNotReady
+        expr: odradek_connect_worker_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Worker {{ $labels.instance }} is not a member of its group."
+          description: Read its log, and check that it can reach the brokers.
+
+      - alert: OdradekConnectorHalted
+        expr: odradek_connect_task_halted > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Connector {{ $labels.connector }} or a part of it has halted."
+          description: Run `odradek connect status`, which names the cause and the remedy.
+
+      # An increase would miss a loss at startup, before the first scrape.
+      - alert: OdradekConnectorLostData
+        expr: odradek_connect_losses_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Connector {{ $labels.connector }} has reported a loss of data."
+          description: Search its log for "data was lost". Restart it to clear this alert.
+
+      # A task that fails again and again can be RUNNING at most scrapes.
+      - alert: OdradekConnectorFailing
+        expr: |-
+          (
+            sum without (state) (odradek_connect_task_state{state=~"FAILED|UNASSIGNED"}) > 0
+            or increase(odradek_connect_failures_total[3m]) > 0
+            or increase(odradek_connect_retries_total[3m]) > 0
+          )
+          and odradek_connect_task_halted == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Connector {{ $labels.connector }} or a part of it keeps failing."
+          description: It is retried. Run `odradek connect status`, and read its log.
+
+      # The second condition is for a task whose first scrape already has rejected records.
+      - alert: OdradekConnectorRejectsRecords
+        expr: |-
+          increase(odradek_connect_rejected_records_total[15m]) > 0
+          or (
+            odradek_connect_rejected_records_total > 0
+            unless odradek_connect_rejected_records_total offset 15m
+          )
+        labels: {severity: warning}
+        annotations:
+          summary: "Connector {{ $labels.connector }} skips records."
+          description: Read its log and its dead-letter topic.
+
+      - alert: OdradekMirrorDelayed
+        expr: odradek_connect_delay_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.connector }} is more than a minute behind its source."
+          description: Run `odradek connect status`, and check both clusters and their network.

@@ -4,7 +4,7 @@ const referenceIntro = "Every node serves these metrics at `/metrics` on its " +
 	"`metrics.listener`; see [monitoring](../operate/monitor.md). Names that start with `kafka_` " +
 	"match those of kafka_exporter, and of the JMX exporter with the usual lowercase rules, as " +
 	"in Strimzi. A node that is recovering or waiting for a quorum omits the metrics of " +
-	"partitions, groups and the journal. Connect workers have no metrics."
+	"partitions, groups and the journal."
 
 // sections describes every metric of a node. The type of a metric follows from its name.
 var sections = []section{
@@ -445,6 +445,15 @@ var otherPrograms = []struct {
 		file:   "internal/schema/registry/api/monitoring.go",
 		prefix: "odradek_registry_",
 		labels: map[string]string{"requests_total": "status"},
+	},
+	{
+		title: "Connectors",
+		intro: "Connect workers and `connect run` [serve these](../operate/monitor.md#connectors) for " +
+			"their own tasks. Every series of a task also has the labels `connector` and `task`. " +
+			"Counters start from 0 when a task moves, or when you restart or reconfigure its connector.",
+		file:   "connect/worker/metrics.go",
+		prefix: "odradek_connect_",
+		labels: map[string]string{"task_state": "state", "part_stopped": "part halted"},
 	},
 	{
 		title: "Streams",

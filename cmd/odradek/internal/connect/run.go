@@ -60,7 +60,7 @@ interrupt the run. It is also 1 if another run or a worker takes a connector ove
 		}
 		screen := newDisplay(progressConsole(c, jobs), *asJSON)
 		log, closeLog := f.openLog(screen, *asJSON)
-		err = runAll(command.Context(), jobs, slog.New(log), screen.update)
+		err = f.runAll(command.Context(), jobs, slog.New(log), screen.update)
 		closeLog()
 		screen.finish()
 		return err
@@ -119,14 +119,20 @@ func validate(jobs []job) error {
 }
 
 // runAll runs the connectors until ctx is done, all have halted, or one fails in another way.
-func runAll(
+func (f *runtimeFlags) runAll(
 	ctx context.Context, jobs []job, logger *slog.Logger, show func(worker.Progress),
 ) error {
+	metrics, stopMetrics, err := f.serveMetrics(logger)
+	if err != nil {
+		return err
+	}
+	defer stopMetrics()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	failures := make([]error, len(jobs))
 	var running sync.WaitGroup
 	for i, j := range jobs {
+		j.worker.Metrics = metrics
 		if j.worker.Logger = logger; j.flow != nil {
 			j.worker.Logger = logger.With("cluster", j.flow.Target)
 		}

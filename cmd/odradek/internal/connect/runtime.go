@@ -30,6 +30,7 @@ type runtimeFlags struct {
 	dirs, hosts, variables []string
 	level                  slog.Level
 	workerFile             string
+	metricsAddress         string
 
 	given     func(flag string) bool
 	servesAPI bool
@@ -52,6 +53,8 @@ func addRuntimeFlags(
 			"target of a\nredirect or proxy; repeatable")
 	flags.StringSliceVar(&f.variables, "allow-env", nil,
 		"let ${env:...} read the variable `NAME`, in which *\nmatches anything; repeatable")
+	flags.StringVar(&f.metricsAddress, metricsFlag, "",
+		"serve /metrics on `HOST:PORT`, without\nauthentication")
 	flags.TextVar(&f.level, "log-level", slog.LevelInfo, "log `LEVEL`: DEBUG, INFO, WARN or ERROR")
 	return f
 }

@@ -56,7 +56,7 @@ at a time, so moving dozens can take minutes.
 
 The API has these paths, in which C is /connectors/NAME:
 
-  /, /health, /connectors, /admin/loggers, /admin/loggers/root
+  /, /health, /metrics, /connectors, /admin/loggers, /admin/loggers/root
   C, C/config, C/status, C/pause, C/resume, C/stop, C/restart, C/offsets
   C/tasks, C/tasks/N/status, C/tasks/N/restart, C/topics, C/topics/reset
   /connector-plugins, /connector-plugins/CLASS/config, /connector-plugins/CLASS/config/validate
@@ -122,6 +122,13 @@ func (f *workerFlags) serve(ctx context.Context) error {
 	log, closeLog := f.openLog(f.Console.Err, f.asJSON)
 	defer closeLog()
 	config.Logger = slog.New(log)
+	metrics, stopMetrics, err := f.serveMetrics(config.Logger)
+	if err != nil {
+		listener.Close()
+		return err
+	}
+	defer stopMetrics()
+	config.Metrics = metrics
 	api.SetLogLevel = func(level slog.Level) { log.SetLevel(env.Level(level)) }
 	return worker.Serve(ctx, listener, config, api)
 }
