@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +13,15 @@ import (
 	"odradek/streams/streamstest"
 )
 
-func isEuropean(_, region string) bool { return region == "eu" }
+// present rejects the zero value, which no input of these tests has.
+func present(v string) string {
+	if v == "" {
+		panic("called for a delete")
+	}
+	return v
+}
+
+func isEuropean(_, region string) bool { return present(region) == "eu" }
 
 // enriched joins a stream with a table that has a row for the key k.
 func enriched(t *streams.Topology, s textStream) textStream {
@@ -24,13 +33,6 @@ type textStep = func(*streams.Topology, textStream) textStream
 
 // changeSteps leave the row k=eu as it is.
 func changeSteps() map[string]textStep {
-	type pair = streams.KeyValue[string, string]
-	present := func(v string) string {
-		if v == "" {
-			panic("called for a delete")
-		}
-		return v
-	}
 	return map[string]textStep{
 		"MapValues": func(_ *streams.Topology, s textStream) textStream {
 			return streams.MapValues(s, present)
@@ -45,18 +47,15 @@ func changeSteps() map[string]textStep {
 		"FlatMapValues": func(_ *streams.Topology, s textStream) textStream {
 			return streams.FlatMapValues(s, strings.Fields)
 		},
-		"Map": func(_ *streams.Topology, s textStream) textStream {
-			return streams.Map(s, func(k, v string) (string, string) { return k, v })
+		"MapKeys": func(_ *streams.Topology, s textStream) textStream {
+			return streams.MapKeys(s, strings.ToLower)
 		},
-		"FlatMap": func(_ *streams.Topology, s textStream) textStream {
-			return streams.FlatMap(s, func(k, v string) []pair { return []pair{{Key: k, Value: v}} })
-		},
-		"SelectKey": func(_ *streams.Topology, s textStream) textStream {
-			return streams.SelectKey(s, func(k, _ string) string { return k })
+		"Peek": func(_ *streams.Topology, s textStream) textStream {
+			return s.Peek(func(_, v string) { present(v) })
 		},
 		"pointer": func(_ *streams.Topology, s textStream) textStream {
 			pointers := streams.MapValues(s, func(v string) *string { return &v }).
-				Peek(func(_ string, v *string) { _ = *v })
+				Peek(func(_ string, v *string) { present(*v) })
 			return streams.MapValues(pointers, func(v *string) string { return present(*v) })
 		},
 		"slice and map": func(_ *streams.Topology, s textStream) textStream {
@@ -69,7 +68,7 @@ func changeSteps() map[string]textStep {
 	}
 }
 
-// selectingSteps drop the zero value, and leave the row k=eu as it is.
+// selectingSteps can reject records, and leave the row k=eu as it is.
 func selectingSteps() map[string]textStep {
 	return map[string]textStep{
 		"Filter": func(_ *streams.Topology, s textStream) textStream { return s.Filter(isEuropean) },
@@ -77,7 +76,16 @@ func selectingSteps() map[string]textStep {
 			matched, _ := s.Branch(isEuropean)
 			return matched
 		},
+		"rest of a Branch": func(_ *streams.Topology, s textStream) textStream {
+			_, rest := s.Branch(func(k, v string) bool { return !isEuropean(k, v) })
+			return rest
+		},
 		"JoinTable": enriched,
+		"LeftJoinGlobal": func(t *streams.Topology, s textStream) textStream {
+			all := streams.FromGlobalTable(t, "all", "all", streams.String, streams.String)
+			return streams.LeftJoinGlobal(s, all, func(_, v string) string { return present(v) },
+				func(l string, _ *string) string { return present(l) })
+		},
 		"several": func(t *streams.Topology, s textStream) textStream {
 			s = streams.FlatMapValues(s.Filter(isEuropean), strings.Fields).Repartition("r", 0)
 			return enriched(t, s).Filter(isEuropean)
@@ -103,7 +111,9 @@ func expectDelete(t *testing.T, build textStep, want string) {
 }
 
 func TestDeletesReachTopics(t *testing.T) {
-	for name, step := range changeSteps() {
+	steps := changeSteps()
+	maps.Copy(steps, selectingSteps())
+	for name, step := range steps {
 		t.Run(name, func(t *testing.T) {
 			expectDelete(t, step, "k=-@2")
 			expectDelete(t, func(t *streams.Topology, s textStream) textStream {
@@ -125,59 +135,130 @@ func TestDeletesReachTables(t *testing.T) {
 	}
 }
 
-func TestSelectedEventsGainNoDeletes(t *testing.T) {
-	for name, step := range selectingSteps() {
-		t.Run(name, func(t *testing.T) { expectDelete(t, step, "") })
+// rekeyingSteps give the row k=eu its key again.
+func rekeyingSteps() map[string]textStep {
+	type pair = streams.KeyValue[string, string]
+	return map[string]textStep{
+		"SelectKey": func(_ *streams.Topology, s textStream) textStream {
+			return streams.SelectKey(s, func(k, v string) string { present(v); return k })
+		},
+		"Map": func(_ *streams.Topology, s textStream) textStream {
+			return streams.Map(s, func(k, v string) (string, string) { return k, present(v) })
+		},
+		"FlatMap": func(_ *streams.Topology, s textStream) textStream {
+			same := func(k, v string) []pair { return []pair{{Key: k, Value: present(v)}} }
+			return streams.FlatMap(s, same)
+		},
 	}
 }
 
-func TestFilterBeforeAMergeProtectsTheRowsOfOtherInputs(t *testing.T) {
-	a := newTextApp(t, streamstest.DriverConfig{}, func(t *streams.Topology, s textStream) textStream {
-		old := streams.From(t, "old", streams.String, streams.String)
-		unmoved := old.Filter(func(key, _ string) bool { return key != "k" })
-		return s.Merge(unmoved).ToTable("t").ToStream()
-	})
-	a.pipe("k", "eu", 1, "k=eu@1")
-	a.in = streamstest.Input(a.Driver, "old", streams.String, streams.String)
-	a.pipe("k", "-", 2, "")
+func TestAggregationsIgnoreDeletes(t *testing.T) {
+	hours := streams.TumblingWindows(time.Hour).Grace(0)
+	add := func(_, v string, n int64) int64 { present(v); return n + 1 }
+	hourly := func(counts *streams.Table[streams.Windowed[string], int64]) textStream {
+		return streams.Map(counts.ToStream(),
+			func(w streams.Windowed[string], n int64) (string, string) { return w.Key, fmt.Sprint(n) })
+	}
+	aggregations := map[string]func(textStream) textStream{
+		"Count": func(s textStream) textStream {
+			return streams.MapValues(s.GroupByKey().Count("n").ToStream(),
+				func(n int64) string { return fmt.Sprint(n) })
+		},
+		"windowed Count": func(s textStream) textStream {
+			return hourly(streams.WindowedBy(s.GroupByKey(), hours).Count("n"))
+		},
+		"windowed Count of bytes": func(s textStream) textStream {
+			raw := streams.MapValues(s, func(v string) []byte { return []byte(v) })
+			return hourly(streams.WindowedBy(raw.WithCodecs(nil, streams.Bytes).GroupByKey(), hours).
+				Count("n"))
+		},
+		"AggregateWindows": func(s textStream) textStream {
+			windowed := streams.WindowedBy(s.GroupByKey(), hours)
+			return hourly(streams.AggregateWindows(windowed, "n", nil, add, streams.Int64))
+		},
+	}
+	steps := rekeyingSteps()
+	steps["Filter"] = selectingSteps()["Filter"]
+	steps["FlatMapValues"] = changeSteps()["FlatMapValues"]
+	for name, aggregate := range aggregations {
+		for stepName, step := range steps {
+			t.Run(stepName+" and "+name, func(t *testing.T) {
+				build := func(t *streams.Topology, s textStream) textStream { return aggregate(step(t, s)) }
+				a := newTextApp(t, streamstest.DriverConfig{}, build)
+				a.pipe("k", "-", 1, "")
+				a.pipe("k", "eu", 2, "k=1@2")
+			})
+		}
+	}
 }
 
-func TestWindowsCountNoDeleteThatAStepHasRejected(t *testing.T) {
-	for name, step := range map[string]textStep{
-		"Filter": selectingSteps()["Filter"], "FlatMapValues": changeSteps()["FlatMapValues"],
-	} {
+func TestDeleteThatNeedsItsValueStops(t *testing.T) {
+	steps := rekeyingSteps()
+	steps["through a join"] = func(t *streams.Topology, s textStream) textStream {
+		all := streams.FromGlobalTable(t, "all", "all", streams.String, streams.String)
+		return streams.LeftJoinGlobal(steps["Map"](t, s).Repartition("r", 0), all,
+			func(k, _ string) string { return k }, func(l string, _ *string) string { return l })
+	}
+	steps["Partition"] = func(_ *streams.Topology, s textStream) textStream {
+		first := func(_, v string, _ int32) int32 { present(v); return 0 }
+		s.ToWith(streams.Destination[string, string]{Topic: "other", Partition: first},
+			streams.String, streams.String)
+		return s
+	}
+	steps["TopicFor"] = func(_ *streams.Topology, s textStream) textStream {
+		byValue := func(r textRecord) string { return present(r.Value) }
+		s.ToWith(streams.Destination[string, string]{TopicFor: byValue}, streams.String, streams.String)
+		return s
+	}
+	skipping := streamstest.DriverConfig{OnError: streams.ErrorPolicy{Skip: true}}
+	for name, step := range steps {
 		t.Run(name, func(t *testing.T) {
-			build := func(t *streams.Topology, s textStream) textStream {
-				hours := streams.TumblingWindows(time.Hour).Grace(0)
-				hourly := streams.WindowedBy(step(t, s).GroupByKey(), hours)
-				return streams.Map(hourly.Count("n").ToStream(),
-					func(w streams.Windowed[string], n int64) (string, string) { return w.Key, fmt.Sprint(n) })
+			a := newTextApp(t, skipping, step)
+			err := a.in.TryPipe(textRecord{Key: "k", NullValue: true})
+			if !strings.Contains(fmt.Sprint(err), "Nullable") {
+				t.Errorf("got %v, want an error that names Nullable", err)
 			}
-			a := newTextApp(t, streamstest.DriverConfig{}, build)
-			a.pipe("k", "-", 1, "")
-			a.pipe("k", "eu", 2, "k=1@2")
+			expectDelete(t, func(t *streams.Topology, s textStream) textStream {
+				return step(t, s.DropDeletes())
+			}, "")
 		})
 	}
 }
 
-func TestDeleteWithAKeyFromItsValueSparesTheZeroKey(t *testing.T) {
-	type pair = streams.KeyValue[string, string]
-	for name, step := range map[string]textStep{
-		"SelectKey": func(_ *streams.Topology, s textStream) textStream {
-			return streams.SelectKey(s, func(_, v string) string { return v })
+func TestMapKeysKeepsANullKey(t *testing.T) {
+	a := newTextApp(t, streamstest.DriverConfig{}, func(_ *streams.Topology, s textStream) textStream {
+		return streams.MapKeys(s, present)
+	})
+	a.in.PipeRecord(textRecord{NullKey: true, Value: "v"})
+	if out := a.out.Read(); len(out) != 1 || !out[0].NullKey {
+		t.Errorf("got %+v, want one record with a null key", out)
+	}
+}
+
+func TestRemediesForDeletesContinueTheState(t *testing.T) {
+	text, nullable := streams.String, streams.Nullable(streams.String)
+	key := func(k, _ string) string { return k }
+	for name, remedy := range map[string]version{
+		"MapKeys": func(t *streams.Topology) {
+			streams.MapKeys(input(t, "in"), strings.ToLower).ToTable("t")
 		},
-		"Map": func(_ *streams.Topology, s textStream) textStream {
-			return streams.Map(s, func(_, v string) (string, string) { return v, v })
+		"DropDeletes": func(t *streams.Topology) {
+			streams.SelectKey(input(t, "in").DropDeletes(), key).ToTable("t")
 		},
-		"FlatMap": func(_ *streams.Topology, s textStream) textStream {
-			return streams.FlatMap(s, func(_, v string) []pair { return []pair{{Key: v, Value: v}} })
+		"Nullable": func(t *streams.Topology) {
+			in := streams.From(t, "in", text, nullable)
+			streams.SelectKey(in, func(k string, _ *string) string { return k }).ToTable("t")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newTextApp(t, streamstest.DriverConfig{}, step)
-			a.pipe("k", "", 1, "=@1")
-			a.pipe("k", "-", 2, "")
-			a.pipe("", "-", 3, "=-@3")
+			first, next := streams.NewTopology("app"), streams.NewTopology("app")
+			streams.SelectKey(input(first, "in"), key).ToTable("t")
+			remedy(next)
+			d := streamstest.NewDriver(t, first, streamstest.DriverConfig{})
+			in := streamstest.Input(d, "in", text, nullable)
+			in.Pipe("k", new("v"))
+			d.Upgrade(next)
+			in.Pipe("k", nil)
 		})
 	}
 }

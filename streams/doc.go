@@ -77,6 +77,8 @@
 //
 // # Differences from Kafka Streams
 //
+// Deletes pass through filters and joins with tables, and windows do not count them.
+//
 // Exactly-once processing is the default, and local state survives a crash. Stores need names and
 // are in memory by default, and [Table.Coalesce] replaces the update cache. Timers and punctuators
 // are durable. Updates of sessions keep their headers. Internal topics have their own formats, so a

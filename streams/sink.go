@@ -9,7 +9,8 @@ func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
 }
 
 // Destination selects the topic and the partition of each record for [Stream.ToWith]. Set either
-// Topic or TopicFor. All tasks share the functions, which must be deterministic.
+// Topic or TopicFor. All tasks share the functions, which must be deterministic. With a function, a
+// delete stops the application unless V can be nil; see [Stream].
 type Destination[K, V any] struct {
 	// Topic is the topic of all records.
 	Topic string
@@ -24,8 +25,8 @@ type Destination[K, V any] struct {
 	// under every policy.
 	TopicFor func(Record[K, V]) string
 	// Partition, if set, returns a record's partition, from 0 to partitions-1. Any other result
-	// follows the [ErrorPolicy]. A null key or value is passed as the zero value. The default is to
-	// partition as [Stream.To] does, which joins require of their inputs.
+	// follows the [ErrorPolicy]. A null key is passed as the zero value. The default is to partition
+	// as [Stream.To] does, which joins require of their inputs.
 	Partition func(key K, value V, partitions int32) int32
 }
 

@@ -14,27 +14,41 @@ import (
 func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
 	s.topology.requireFunc("Filter", keep != nil)
 	nullInput := flow.NullOf[V]()
-	open := func(op *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
-		deletes := flow.NewDeletes(op)
+	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			switch deleted := flow.HidesNull(r, nullInput); {
-			case deleted && deletes.FeedsOnlyTables, keep(r.Key, r.Value):
+			if flow.HidesNull(r, nullInput) || keep(r.Key, r.Value) {
 				emit(r)
-			case deleted:
-				deletes.Discard()
 			}
 		}
 	}
 	return derive(s, flow.Filter(s.port, open), false)
 }
 
+// DropDeletes removes the records with a null value, and counts them in [Metrics].Dropped. Use it
+// if the other records are events, and not rows that a later step or a reader would keep.
+func (s *Stream[K, V]) DropDeletes() *Stream[K, V] {
+	open := func(op *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		return func(r flow.Record[K, V]) {
+			if r.NullValue {
+				op.CountDropped()
+				return
+			}
+			emit(r)
+		}
+	}
+	return derive(s, flow.Then(s.port, "DropDeletes", open), false)
+}
+
 // Peek calls observe for each record and passes the record on. Its side effects are outside the
-// transaction, so they may be repeated after a failure.
+// transaction, so they may be repeated after a failure. For null values, see [Stream].
 func (s *Stream[K, V]) Peek(observe func(K, V)) *Stream[K, V] {
 	s.topology.requireFunc("Peek", observe != nil)
+	nullInput := flow.NullOf[V]()
 	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			observe(r.Key, r.Value)
+			if !flow.HidesNull(r, nullInput) {
+				observe(r.Key, r.Value)
+			}
 			emit(r)
 		}
 	}
@@ -50,19 +64,14 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 	nullInput := flow.NullOf[V]()
 	s.port.Connect(node, func(op *task.Operator) func(flow.Record[K, V]) {
 		emitMatched, emitRest := yes.Open(op), no.Open(op)
-		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			if flow.HidesNull(r, nullInput) {
-				if deletes.FeedsOnlyTables {
-					emitMatched(r)
-					emitRest(r)
-					return
-				}
-				deletes.Discard() // for one of the branches
-			}
-			if match(r.Key, r.Value) {
+			switch {
+			case flow.HidesNull(r, nullInput):
 				emitMatched(r)
-			} else {
+				emitRest(r)
+			case match(r.Key, r.Value):
+				emitMatched(r)
+			default:
 				emitRest(r)
 			}
 		}
@@ -177,13 +186,10 @@ func tryMapValues[K, V, W any](
 func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	s.topology.requireFunc("FlatMapValues", f != nil)
 	null, nullInput := flow.NullOf[W](), flow.NullOf[V]()
-	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
-		deletes := flow.NewDeletes(op)
+	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
 			if flow.HidesNull(r, nullInput) {
-				if deletes.FeedsRows { // a windowed aggregation would count it as a value
-					emit(flow.Delete[W](r))
-				}
+				emit(flow.Delete[W](r))
 				return
 			}
 			for _, value := range f(r.Value) {
@@ -194,69 +200,64 @@ func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	return derive(s, flow.Then(s.port, "FlatMapValues", open), false)
 }
 
-// SelectKey replaces each key. A later stateful step repartitions the stream. For null values, see
-// [Stream].
-func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
-	s.topology.requireFunc("SelectKey", f != nil)
-	null, nullInput := flow.NullOf[L](), flow.NullOf[V]()
-	open := func(op *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
-		deletes := flow.NewDeletes(op)
+// MapKeys computes each key from the old key alone, so a delete reaches the new key of its row. A
+// null key stays null unless K can be nil. A later stateful step repartitions the stream.
+func MapKeys[K, V, L any](s *Stream[K, V], f func(K) L) *Stream[L, V] {
+	s.topology.requireFunc("MapKeys", f != nil)
+	null, nullInput := flow.NullOf[L](), flow.NullOf[K]()
+	open := func(_ *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			key := f(r.Key, r.Value)
-			if flow.HidesNull(r, nullInput) && deletes.LosesKey(r.Key, key) {
+			if r.NullKey && !nullInput.Is(r.Key) {
+				var none L
+				emit(flow.WithKey(r, none, true))
 				return
 			}
+			key := f(r.Key)
 			emit(flow.WithKey(r, key, null.Is(key)))
 		}
 	}
-	return derive(s, flow.Then(s.port, "SelectKey", open), true)
+	return derive(s, flow.Then(s.port, "MapKeys", open), true)
 }
 
-// Map replaces each key and value. A later stateful step repartitions the stream. A delete stays a
-// delete unless V can be nil; see [Stream].
+// SelectKey replaces each key. A later stateful step repartitions the stream. A delete can stop the
+// application; see [Stream] and [MapKeys].
+func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
+	s.topology.requireFunc("SelectKey", f != nil)
+	null := flow.NullOf[L]()
+	process := func(r flow.Record[K, V], emit func(flow.Record[L, V])) {
+		key := f(r.Key, r.Value)
+		emit(flow.WithKey(r, key, null.Is(key)))
+	}
+	return derive(s, flow.Rekeying(s.port, "SelectKey", process), true)
+}
+
+// Map replaces each key and value. A later stateful step repartitions the stream. A delete can stop
+// the application; see [Stream].
 func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 	s.topology.requireFunc("Map", f != nil)
-	nullKey, nullValue, nullInput := flow.NullOf[L](), flow.NullOf[W](), flow.NullOf[V]()
-	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
-		deletes := flow.NewDeletes(op)
-		return func(r flow.Record[K, V]) {
-			key, value := f(r.Key, r.Value)
-			if !flow.HidesNull(r, nullInput) {
-				emit(flow.Record[L, W]{
-					Key: key, Value: value, Time: r.Time, Headers: r.Headers,
-					NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
-				})
-			} else if !deletes.LosesKey(r.Key, key) {
-				emit(flow.Delete[W](flow.WithKey(r, key, nullKey.Is(key))))
-			}
-		}
+	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
+	process := func(r flow.Record[K, V], emit func(flow.Record[L, W])) {
+		key, value := f(r.Key, r.Value)
+		emit(flow.Record[L, W]{
+			Key: key, Value: value, Time: r.Time, Headers: r.Headers,
+			NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
+		})
 	}
-	return derive(s, flow.Then(s.port, "Map", open), true)
+	return derive(s, flow.Rekeying(s.port, "Map", process), true)
 }
 
 // FlatMap emits one record for each pair that f returns. A later stateful step repartitions the
-// stream. For null values, see [Stream].
+// stream. A delete can stop the application; see [Stream].
 func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *Stream[L, W] {
 	s.topology.requireFunc("FlatMap", f != nil)
-	nullKey, nullValue, nullInput := flow.NullOf[L](), flow.NullOf[W](), flow.NullOf[V]()
-	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
-		deletes := flow.NewDeletes(op)
-		return func(r flow.Record[K, V]) {
-			pairs, deleted := f(r.Key, r.Value), flow.HidesNull(r, nullInput)
-			if deleted && len(pairs) == 0 {
-				deletes.Discard()
-			}
-			for _, pair := range pairs {
-				if !deleted {
-					emit(flow.Record[L, W]{
-						Key: pair.Key, Value: pair.Value, Time: r.Time, Headers: r.Headers,
-						NullKey: nullKey.Is(pair.Key), NullValue: nullValue.Is(pair.Value),
-					})
-				} else if !deletes.LosesKey(r.Key, pair.Key) {
-					emit(flow.Delete[W](flow.WithKey(r, pair.Key, nullKey.Is(pair.Key))))
-				}
-			}
+	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
+	process := func(r flow.Record[K, V], emit func(flow.Record[L, W])) {
+		for _, pair := range f(r.Key, r.Value) {
+			emit(flow.Record[L, W]{
+				Key: pair.Key, Value: pair.Value, Time: r.Time, Headers: r.Headers,
+				NullKey: nullKey.Is(pair.Key), NullValue: nullValue.Is(pair.Value),
+			})
 		}
 	}
-	return derive(s, flow.Then(s.port, "FlatMap", open), true)
+	return derive(s, flow.Rekeying(s.port, "FlatMap", process), true)
 }

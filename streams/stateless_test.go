@@ -77,7 +77,7 @@ func TestStatelessSteps(t *testing.T) {
 		step        func(textStream) textStream
 		plain, null string // expected output for the record k=ab, and for an all-null record
 	}{
-		{"Filter", func(s textStream) textStream { return s.Filter(hasKey) }, "k=ab@1", ""},
+		{"Filter", func(s textStream) textStream { return s.Filter(hasKey) }, "k=ab@1", "-=-@2"},
 		{"Repartition", func(s textStream) textStream {
 			return s.Repartition("r", 3)
 		}, "k=ab@1", "-=-@2"},
@@ -89,15 +89,15 @@ func TestStatelessSteps(t *testing.T) {
 		}, "k=a@1 k=b@1", "-=-@2"},
 		{"SelectKey", func(s textStream) textStream {
 			return streams.SelectKey(s, func(_, v string) string { return v })
-		}, "ab=ab@1", "=-@2"},
+		}, "ab=ab@1", ""},
 		{"Map", func(s textStream) textStream {
 			return streams.Map(s, func(k, v string) (string, string) { return v, k })
-		}, "ab=k@1", "=-@2"},
+		}, "ab=k@1", ""},
 		{"FlatMap", func(s textStream) textStream {
 			return streams.FlatMap(s, func(k, v string) []streams.KeyValue[string, string] {
 				return []streams.KeyValue[string, string]{{Key: k, Value: "1"}, {Key: v, Value: "2"}}
 			})
-		}, "k=1@1 ab=2@1", "=-@2 =-@2"},
+		}, "k=1@1 ab=2@1", ""},
 		{"Peek", func(s textStream) textStream {
 			var seen string
 			s = s.Peek(func(k, v string) { seen = k + v })
@@ -106,7 +106,7 @@ func TestStatelessSteps(t *testing.T) {
 		{"Branch and Merge", func(s textStream) textStream {
 			keyed, rest := s.Branch(hasKey)
 			return s.Merge(streams.MapValues(keyed, strings.ToUpper), rest)
-		}, "k=AB@1 k=ab@1", "-=-@2 -=-@2"},
+		}, "k=AB@1 k=ab@1", "-=-@2 -=-@2 -=-@2"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			build := func(_ *streams.Topology, s textStream) textStream { return test.step(s) }

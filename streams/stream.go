@@ -14,28 +14,22 @@ import (
 //
 // # Deletes
 //
-// A record with a null value is a delete, or tombstone. If V is a pointer (see [Nullable]), an
-// interface or a []byte, callbacks receive nil for it and decide what becomes of it, as in Kafka
-// Streams. Other types, including maps and other slices, cannot express it. It then stays a delete:
+// A record with a null value is a delete, or tombstone. A step passes a delete on without calling
+// its function, or stops the application if it would need the value to know where the row is:
 //
-//   - [MapValues], [TryMapValues] and [FlatMapValues] pass it on without calling their function.
-//     FlatMapValues drops it if it could reach no topic, table or processor.
-//   - [Map], [FlatMap] and [SelectKey] call their function with the zero value and use only the
-//     keys, which must therefore follow from the old key. If a key turns into the zero value, the
-//     delete is dropped with a warning. Any other key that depends on the value, such as
-//     region/id, leaves the row in place, and causes a warning only if two deletes share it. To key
-//     rows by a field, use [GroupTableBy].
-//   - [Stream.Filter] and [Stream.Branch] pass it on, to both branches, if their results go only
-//     into tables, without a merge or a new key. Otherwise the result may be a stream of events, so
-//     they call their function with the zero value. They log a warning if that keeps a delete from
-//     a topic, a table or a processor. [Table.Filter] keeps all deletes, and also deletes a row
-//     that stops matching.
+//   - [Stream.Filter], [Stream.Peek], the steps that map values, and joins with a table pass it on.
+//     [Stream.Branch] passes it to both branches. That includes the deletes of keys whose records
+//     were rejected. Only [Table.Filter] also deletes a row that stops matching.
+//   - [Map], [FlatMap] and [SelectKey] stop under every [ErrorPolicy] if the delete has a key and
+//     their output reaches a topic, a table or a processor. Otherwise they drop it. Use [MapKeys]
+//     if the old key suffices, [GroupTableBy] to key rows by a field, and [Stream.DropDeletes] for
+//     events. [Stream.ToWith] also stops if its [Destination] has a function.
+//   - Aggregations and joins of two streams combine events, and ignore it.
 //
-// These rules continue to apply if such a step returns pointers: up to the next topic or table,
-// callbacks receive a pointer to the zero value for the delete, and not nil.
-//
-// Whatever V is, a join with a table passes a delete on if its results go only into tables, and
-// otherwise drops it with the same warning.
+// If V is a pointer (see [Nullable]), an interface or a []byte, the functions of all these steps,
+// except joins and most aggregations, receive nil instead and decide, as in Kafka Streams. A step
+// that merely returns pointers does not have that effect before the next topic or table. A
+// [Processor] always receives a delete, with Record.NullValue set.
 type Stream[K, V any] struct {
 	topology *Topology
 	port     *flow.Port[flow.Record[K, V]]

@@ -36,7 +36,8 @@ func TestQueryWindowsAfterRestore(t *testing.T) {
 	} {
 		for _, second := range run.seconds {
 			for _, key := range []string{"a", "b"} {
-				r := &kgo.Record{Topic: "in", Key: []byte(key), Timestamp: time.Unix(second, 0)}
+				r := &kgo.Record{Topic: "in", Key: []byte(key), Value: []byte("v")}
+				r.Timestamp = time.Unix(second, 0)
 				if err := client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
 					t.Fatal(err)
 				}

@@ -11,8 +11,8 @@ import (
 // WindowedStream is a stream that is ready to be aggregated by key and window. Each result has the
 // highest timestamp among the window's records.
 //
-// Records with a null key are dropped. As in Kafka Streams, only sliding windows drop records with
-// a null value; the others pass the zero value to the aggregation.
+// Records with a null key or value are dropped. Only if V can be nil does an aggregation's function
+// receive a null value, as in Kafka Streams, and not in sliding windows.
 type WindowedStream[K, V any] struct {
 	grouped  *Grouped[K, V]
 	spec     window.Spec
@@ -30,8 +30,9 @@ func WindowedBy[K, V any](g *Grouped[K, V], windows Windows) *WindowedStream[K, 
 func (w *WindowedStream[K, V]) Count(name string) *Table[Windowed[K], int64] {
 	const step = "Count"
 	folds := window.Folds[K, V, int64]{
-		Add:   table.Counter[K, V](1),
-		Merge: table.Reducer[K](func(a, b int64) int64 { return a + b }),
+		Add:    table.Counter[K, V](1),
+		Merge:  table.Reducer[K](func(a, b int64) int64 { return a + b }),
+		Counts: true,
 	}
 	return foldWindows(w, w.grouped.input(step, name), step, name, folds, Int64)
 }

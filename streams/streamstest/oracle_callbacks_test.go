@@ -35,6 +35,8 @@ func orNull(value string) *string {
 
 func concat(a, b string) string { return a + b }
 
+func concatNullable(a, b *string) *string { return new(*a + orZero(b)) }
+
 func initial() string { return "^" }
 
 func add(_, value, aggregate string) string { return aggregate + cmp.Or(value, "_") }

@@ -10,6 +10,9 @@ import (
 )
 
 // differences lists the output of both libraries for each transcript in testdata/differences.
+//
+// Two more differences show in the ordinary transcripts, whose topologies undo them. Java drops a
+// delete in a join with a table ("joined-delete"), and counts one in a window ("counted-delete").
 var differences = []struct{ name, topology, java, want string }{
 	// When time jumps, Java's store expires a window before its final result is emitted.
 	{"expired-final-window", "tumbling-count-grace0-close",

@@ -18,10 +18,10 @@ func (c cases) addJoins() {
 		return streams.FromGlobalTable(s.topology, "r", "r", nullable, text)
 	}
 	c["global-inner"] = func(s sources) *stream {
-		return streams.JoinGlobal(s.stream("l"), global(s), keyOrNull, pair)
+		return streams.JoinGlobal(s.stream("l").DropDeletes(), global(s), keyOrNull, pair)
 	}
 	c["global-left"] = func(s sources) *stream {
-		return streams.LeftJoinGlobal(s.stream("l"), global(s), keyOrNull, pair)
+		return streams.LeftJoinGlobal(s.stream("l").DropDeletes(), global(s), keyOrNull, pair)
 	}
 }
 
@@ -43,7 +43,7 @@ func (c cases) addStreamJoins(kind string) {
 		return join(kind, s.stream("l").Filter(keep), lower(s.stream("r")), window)
 	}
 	c[name+"-rekeyed"] = func(s sources) *stream {
-		left := rekeyed(s.stream("l"))
+		left := rekeyed(s.nullable("l"))
 		return printed(join(kind, left, streams.From(s.topology, "r", nullable, text), window))
 	}
 	c[name+"-self"] = func(s sources) *stream {
@@ -56,12 +56,13 @@ func (c cases) addStreamJoins(kind string) {
 	}
 }
 
-func rekeyed(in *stream) *streams.Stream[*string, string] {
-	return streams.SelectKey(in, keyOrNull).WithCodecs(nullable, text)
+func rekeyed(in *streams.Stream[string, *string]) *streams.Stream[*string, *string] {
+	return streams.SelectKey(in, withNull(keyOrNull)).WithCodecs(nullable, nullable)
 }
 
-func join[K any](
-	kind string, left, right *streams.Stream[K, string], window streams.JoinWindows,
+func join[K, V any](
+	kind string, left *streams.Stream[K, V], right *streams.Stream[K, string],
+	window streams.JoinWindows,
 ) *streams.Stream[K, string] {
 	switch kind {
 	case "inner":
@@ -79,7 +80,7 @@ func (c cases) addLookups(kind string) {
 		return lookup(kind, s.stream("l"), lowerTable(s.table("r").Filter(keep)))
 	}
 	c[name+"-rekeyed"] = func(s sources) *stream {
-		left := rekeyed(s.stream("l"))
+		left := rekeyed(s.nullable("l"))
 		return printed(lookup(kind, left, streams.FromTable(s.topology, "r", "r", nullable, text)))
 	}
 	c[name+"-self"] = func(s sources) *stream {
@@ -88,9 +89,10 @@ func (c cases) addLookups(kind string) {
 	}
 }
 
-func lookup[K any](
-	kind string, left *streams.Stream[K, string], right *streams.Table[K, string],
+func lookup[K, V any](
+	kind string, left *streams.Stream[K, V], right *streams.Table[K, string],
 ) *streams.Stream[K, string] {
+	left = left.DropDeletes() // see the difference "joined-delete"
 	if kind == "inner" {
 		return streams.JoinTable(left, right, "join", pair)
 	}

@@ -1,6 +1,7 @@
 package streamstest_test
 
 import (
+	"cmp"
 	"fmt"
 
 	"odradek/streams"
@@ -20,6 +21,16 @@ var (
 type sources struct{ topology *streams.Topology }
 
 func (s sources) stream(topic string) *stream { return streams.From(s.topology, topic, text, text) }
+
+// nullable is stream for callbacks that receive null values, as all do in Java.
+func (s sources) nullable(topic string) *streams.Stream[string, *string] {
+	return streams.From(s.topology, topic, text, nullable)
+}
+
+// withNull adapts a callback to nullable values.
+func withNull[T any](f func(key, value string) T) func(string, *string) T {
+	return func(key string, value *string) T { return f(key, orZero(value)) }
+}
 
 func (s sources) table(topic string) *table {
 	return streams.FromTable(s.topology, topic, topic, text, text)
@@ -50,6 +61,8 @@ func show(value any) string {
 			return "?"
 		}
 		return *v
+	case **string:
+		return show(*cmp.Or(v, new(*string)))
 	}
 	return fmt.Sprint(value)
 }

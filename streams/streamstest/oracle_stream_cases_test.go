@@ -20,7 +20,7 @@ func (c cases) addStreams() {
 			}))
 	}
 	c["stream-selectkey"] = func(s sources) *stream {
-		return streams.SelectKey(s.stream("in"), keyOf)
+		return printed(streams.SelectKey(s.nullable("in"), withNull(keyOf)))
 	}
 	c["stream-map"] = func(s sources) *stream {
 		return streams.Map(streams.From(s.topology, "in", text, nullable),
@@ -51,9 +51,9 @@ func (c cases) addStreams() {
 		return in.Filter(keep).Merge(first)
 	}
 	c["stream-branch"] = func(s sources) *stream {
-		first, rest := s.stream("in").Branch(func(key, _ string) bool { return key == "a" })
-		second, _ := rest.Branch(keep)
-		return first.Merge(lower(second))
+		first, rest := s.nullable("in").Branch(func(key string, _ *string) bool { return key == "a" })
+		second, _ := rest.Branch(withNull(keep))
+		return printed(first).Merge(lower(printed(second)))
 	}
 }
 

@@ -30,7 +30,7 @@ func (c cases) addTableSteps() {
 	}
 	c["table-from-stream"] = func(s sources) *stream { return updates(s.stream("in").ToTable("t")) }
 	c["table-from-rekeyed"] = func(s sources) *stream {
-		return streams.SelectKey(s.stream("in"), keyOf).ToTable("t").ToStream()
+		return updates(streams.SelectKey(s.nullable("in"), withNull(keyOf)).ToTable("t"))
 	}
 }
 

@@ -24,12 +24,12 @@ func (c cases) addWindows() {
 		}
 		w = w.Grace(5 * ms)
 		c[kind+"-rekeyed"] = func(s sources) *stream {
-			grouped := streams.GroupBy(s.stream("in"), "g", keyOf, text, text)
-			return updates(streams.WindowedBy(grouped, w.EmitOnClose()).Reduce("t", concat))
+			grouped := streams.GroupBy(s.nullable("in"), "g", withNull(keyOf), text, nullable)
+			return updates(streams.WindowedBy(grouped, w.EmitOnClose()).Reduce("t", concatNullable))
 		}
 		c[kind+"-regrouped"] = func(s sources) *stream {
-			t := streams.WindowedBy(s.stream("in").GroupByKey(), w).Reduce("t", concat)
-			by := func(k streams.Windowed[string], v string) (string, string) { return k.Key, v }
+			t := streams.WindowedBy(s.nullable("in").GroupByKey(), w).Reduce("t", concatNullable)
+			by := func(k streams.Windowed[string], v *string) (string, string) { return k.Key, *v }
 			return updates(streams.GroupTableBy(t, "g", by, text, text).Count("counts"))
 		}
 	}
@@ -37,13 +37,18 @@ func (c cases) addWindows() {
 
 func (c cases) addFolds(kind, suffix string, w streams.Windows) {
 	c[kind+"-count"+suffix] = func(s sources) *stream {
-		return updates(streams.WindowedBy(s.stream("in").GroupByKey(), w).Count("t"))
+		in := s.nullable("in")
+		if kind != "sliding" { // see the difference "counted-delete"
+			in = streams.MapValues(in, func(value *string) *string { return new(orZero(value)) })
+		}
+		return updates(streams.WindowedBy(in.GroupByKey(), w).Count("t"))
 	}
 	c[kind+"-reduce"+suffix] = func(s sources) *stream {
-		return updates(streams.WindowedBy(s.stream("in").GroupByKey(), w).Reduce("t", concat))
+		return updates(streams.WindowedBy(s.nullable("in").GroupByKey(), w).Reduce("t", concatNullable))
 	}
 	c[kind+"-aggregate"+suffix] = func(s sources) *stream {
-		in := streams.WindowedBy(s.stream("in").GroupByKey(), w)
+		in := streams.WindowedBy(s.nullable("in").GroupByKey(), w)
+		add := func(key string, value *string, all string) string { return add(key, orZero(value), all) }
 		if kind == "session" {
 			merge := func(_, a, b string) string { return a + b }
 			return updates(streams.AggregateSessions(in, "t", initial, add, merge, text))

@@ -33,11 +33,17 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 		keys, values := codecs.OutputCoders(op)
 		ids := idHeadersOf(codecs.Key, codecs.Value)
 		spelling := newOutputSpelling(codecs.Key)
+		null := NullOf[V]()
+		hasFunction := to.TopicFor != nil || to.Partition != nil
 		var out *task.Sink
 		if to.Topic != nil {
 			out = op.Sink()
 		}
 		return func(r Record[K, V]) {
+			if hasFunction && HidesNull(r, null) {
+				rejectDelete(op, !r.NullKey, errDeleteLacksDestination)
+				return
+			}
 			// Encode first, so that a record that fails here creates no topic.
 			record := gateway.Record{
 				Key: keys.EncodeNullable(r.Key, r.NullKey), Value: values.EncodeNullable(r.Value, r.NullValue),

@@ -12,30 +12,19 @@ func (g *Graph) Declared(n *Node) *Node { return g.declared.nodes[n.ID] }
 // FeedsRows reports whether a delete that n emits can reach something that may hold its row: a
 // table, a processor or a user's topic. The node must be a declared one.
 func (n *Node) FeedsRows() bool {
-	passes := func(m *Node) bool {
-		return m.keepsRows() || m.isKind("Peek", "Merge", "Map", "FlatMap", "SelectKey")
-	}
-	return slices.ContainsFunc(n.ends(passes), func(end *Node) bool {
+	return slices.ContainsFunc(n.ends((*Node).passesDeletes), func(end *Node) bool {
 		return end.isKind("ToTable", "Process", "To") || strings.HasPrefix(end.Kind, "ToWith")
 	})
 }
 
-// FeedsOnlyTables reports whether a delete that n emits can do nothing but remove a row that n has
-// emitted. That excludes a merge, where the row may be from another input. The node must be a
-// declared one.
-func (n *Node) FeedsOnlyTables() bool {
-	isOther := func(end *Node) bool { return end.Kind != "ToTable" }
-	return !slices.ContainsFunc(n.ends((*Node).keepsRows), isOther)
-}
-
-// keepsRows reports whether n can pass a delete on under its key without calling a function.
-func (n *Node) keepsRows() bool {
+// passesDeletes reports whether n can emit a delete for one that it receives.
+func (n *Node) passesDeletes() bool {
 	if topic := cmp.Or(n.Reads, n.Writes); topic != nil {
 		return topic.Repartition
 	}
-	return n.isDeclaration() || n.isKind("Filter", "Branch", "MapValues", "TryMapValues",
-		"TryMapValuesContext", "FlatMapValues", "JoinTable", "LeftJoinTable", "JoinGlobal",
-		"LeftJoinGlobal")
+	return n.isDeclaration() || n.isKind("Filter", "Branch", "Peek", "Merge", "MapValues",
+		"TryMapValues", "TryMapValuesContext", "FlatMapValues", "MapKeys", "Map", "FlatMap", "SelectKey",
+		"JoinTable", "LeftJoinTable", "JoinGlobal", "LeftJoinGlobal")
 }
 
 func (n *Node) isKind(kinds ...string) bool { return slices.Contains(kinds, n.Kind) }

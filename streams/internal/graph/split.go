@@ -26,7 +26,7 @@ type Input struct {
 
 // KeepsRecords reports whether n emits only records that it receives, unchanged.
 func (n *Node) KeepsRecords() bool {
-	return n.isDeclaration() || n.isKind("Filter", "Peek", "Branch", "Merge")
+	return n.isDeclaration() || n.isKind("Filter", "DropDeletes", "Peek", "Branch", "Merge")
 }
 
 // SplitSink returns the sink that takes the records of an edge in place of its child, or nil.

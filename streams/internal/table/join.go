@@ -137,19 +137,17 @@ func JoinStream[K, L, T, R, Out any](
 	right.Need(Lookups)
 	open := func(op *task.Operator, emit func(flow.Record[K, Out])) func(flow.Record[K, L]) {
 		lookup := right.OpenLookup(op)
-		deletes := flow.NewDeletes(op)
 		var lookupAt LookupAt[T, R]
 		if right.IsVersioned() {
 			lookupAt = right.OpenLookupAt(op)
 		}
 		return func(r flow.Record[K, L]) {
-			if r.NullValue && deletes.FeedsOnlyTables {
-				emit(flow.Delete[Out](r))
+			if r.NullValue && r.NullKey { // it deletes no row
+				op.CountDropped()
 				return
 			}
 			if r.NullValue {
-				op.CountDropped()
-				deletes.Discard()
+				emit(flow.Delete[Out](r))
 				return
 			}
 			var row Row[R]

@@ -30,6 +30,8 @@ type Folds[K, V, A any] struct {
 	Merge table.Fold[K, A, A] // for sessions
 	// Reduces is set if the first value becomes the aggregate, even if it is null.
 	Reduces bool
+	// Counts is set if no function of the user sees the values.
+	Counts bool
 }
 
 // TypedAggregation describes the aggregation of a typed stream. W is the windowed key.
@@ -92,6 +94,7 @@ type accumulator[K, V, A, W any] struct {
 	keys        *flow.Coder[K]
 	values      *flow.Coder[A]
 	null        flow.Null[A]
+	nullInput   flow.Null[V]
 
 	record    flow.Record[K, V]
 	aggregate table.Row[A]
@@ -101,11 +104,14 @@ type accumulator[K, V, A, W any] struct {
 func (d *TypedAggregation[K, V, A, W]) newAccumulator(op *task.Operator) *accumulator[K, V, A, W] {
 	a := &accumulator[K, V, A, W]{TypedAggregation: d, op: op, null: flow.NullOf[A]()}
 	a.keys, a.values = d.Codecs.Coders(op)
+	if !d.Counts && d.Spec.Kind != Sliding {
+		a.nullInput = flow.NullOf[V]() // the user's function decides on nil
+	}
 	return a
 }
 
 func (a *accumulator[K, V, A, W]) process(r flow.Record[K, V]) {
-	if r.NullKey || r.NullValue && a.Spec.Kind == Sliding {
+	if r.NullKey || flow.HidesNull(r, a.nullInput) {
 		a.op.CountDropped()
 		return
 	}

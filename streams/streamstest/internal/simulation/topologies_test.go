@@ -274,10 +274,12 @@ func routeOf(v int64) string { return fmt.Sprint("route-", v%3) }
 
 // routing writes to topics that the instances create, and chooses the partitions itself.
 func routing(t *streams.Topology) {
-	from(t, "a").ToWith(streams.Destination[string, int64]{
-		TopicFor:  func(r record) string { return routeOf(r.Value) },
-		Partition: func(_ string, v int64, partitions int32) int32 { return int32(v) % partitions },
-	}, streams.String, streams.Decimal)
+	nullable := streams.Nullable(streams.Decimal)
+	orZero := func(v *int64) int64 { return *cmp.Or(v, new(int64)) }
+	streams.From(t, "a", streams.String, nullable).ToWith(streams.Destination[string, *int64]{
+		TopicFor:  func(r streams.Record[string, *int64]) string { return routeOf(orZero(r.Value)) },
+		Partition: func(_ string, v *int64, count int32) int32 { return int32(orZero(v)) % count },
+	}, streams.String, nullable)
 }
 
 func checkRoutes(run *streamstest.Run) error {
