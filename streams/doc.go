@@ -36,8 +36,8 @@
 //
 // A task processes one partition of each of its input topics, always taking the next record with
 // the lowest event time. It waits for an input that has lag, but not for one that is caught up. Its
-// stream time is the highest event time so far; see also [EventTime],
-// [Topology.LimitTimeAhead] and [Topology.AdvanceWhenIdle].
+// stream time is the highest event time so far, but does not pass the wall clock; see also
+// [EventTime], [Topology.LimitTimeAhead] and [Topology.AdvanceWhenIdle].
 //
 // # Order across repartition topics
 //

@@ -39,15 +39,20 @@ func TryEventTime[K, V any](extract func(Record[K, V]) (time.Time, error)) Sourc
 	}}
 }
 
-// LimitTimeAhead sets how far a record's time may be ahead of both the wall clock and stream time.
-// A record beyond the limit is processed at its own time and counted in [Metrics].Ahead, but it
+// LimitTimeAhead lets stream time pass the wall clock, for event times that lie in the future on
+// purpose. A record may then be ahead of both the wall clock and stream time by up to limit.
+//
+// By default, stream time does not pass the wall clock, so that a clock that is ahead makes no
+// punctual record late. A record up to 5 seconds in the future advances it to the wall clock.
+//
+// Any record further ahead is processed at its own time and counted in [Metrics].Ahead, but it
 // closes no window, expires no entry and fires no timer. Later aggregates of its key still inherit
 // its time, and their [TTL] counts from there. If a task receives only such records, its stream
-// time follows the wall clock once that has reached one of them.
+// time follows the wall clock once that has reached one of them. A wrong time that has already
+// passed when its record is processed, as in a replay, counts like any other.
 //
-// The default is one hour. Raise it if event times lie in the future on purpose. Package
-// streamstest applies only a limit that is set here, because the times in a test need not relate to
-// its wall clock.
+// Package streamstest applies only a limit that is set here, because the times in a test need not
+// relate to its wall clock.
 func (t *Topology) LimitTimeAhead(limit time.Duration) {
 	if limit < time.Millisecond {
 		t.builder.Errorf("LimitTimeAhead: the limit is %v; pass at least 1ms", limit)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/streams"
+	"odradek/streams/internal/graph"
 	"odradek/streams/streamstest"
 )
 
@@ -115,5 +116,64 @@ func TestExpiredWriteIsKept(t *testing.T) {
 	a.pipe("a", "get", 6000, "")
 	if expired := a.Counters().Expired; expired != 1 {
 		t.Errorf("%d expired writes, want 1", expired)
+	}
+}
+
+// boundByClock gives a test the treatment of future times that is the default in production.
+func boundByClock(t *streams.Topology) {
+	graph.Of(t).AheadMillis = time.Hour.Milliseconds()
+	graph.Of(t).ClockBound = true
+}
+
+func TestStreamTimeDoesNotPassTheWallClock(t *testing.T) {
+	config := streamstest.DriverConfig{Start: time.UnixMilli(100_000)}
+	a := newTextApp(t, config, func(t *streams.Topology, s textStream) textStream {
+		boundByClock(t)
+		return commands(t, s.Repartition("again", 0))
+	})
+	a.pipe("a", "clocks timer:100001", 50_000, "a=50000/100000@50000")
+	a.pipe("a", "clocks", 700_000, "a=50000/100000@700000") // the rest of a backlog stays punctual
+	a.pipe("a", "clocks", 100_050, "a=100000/100000@100050")
+	if ahead := a.Counters().Ahead; ahead != 2 {
+		t.Errorf("%d records were ahead, want 1 in each of the 2 tasks", ahead)
+	}
+	a.wait(1, "")
+	a.pipe("a", "", 100_051, "a=fired@100001")
+}
+
+func TestStoredStreamTimeWaitsForTheWallClock(t *testing.T) {
+	build := func(t *streams.Topology, s textStream) textStream {
+		t.AdvanceWhenIdle(time.Second)
+		return commands(t, s)
+	}
+	a := newTextApp(t, streamstest.DriverConfig{}, build)
+	a.pipe("a", "timer:60001", 60_000, "")
+	next := streams.NewTopology("app")
+	boundByClock(next)
+	build(next, input(next, "in")).To("out", streams.String, streams.String)
+	a.Upgrade(next)
+	a.wait(30_000, "")
+	a.pipe("a", "clocks", 61_000, "a=60000/30000@61000")
+	a.wait(30_001, "a=fired@60001")
+}
+
+func TestEarlyRecordMakesNoneLate(t *testing.T) {
+	for name, step := range closingSteps() {
+		for _, lead := range []time.Duration{3 * time.Second, 10 * time.Minute} {
+			topology := streams.NewTopology(name)
+			boundByClock(topology)
+			step(topology).To("out", streams.String, streams.String)
+			start := afterNoon(1).Add(-time.Second)
+			d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{Start: start})
+			in := streamstest.Input(d, "in", streams.String, streams.String)
+			in.PipeAt("early", "early", start.Add(lead))
+			in.PipeAt("punctual", "punctual", start)
+			d.AdvanceWallClock(time.Hour)
+			in.Pipe("next", "next")
+			got := streamstest.Output(d, "out", streams.String, streams.String).ReadValues()
+			if !slices.Equal(got, []string{"punctual", "early"}) || d.Counters().Late > 0 {
+				t.Errorf("%s, %v ahead: got %q and %+v", name, lead, got, d.Counters())
+			}
+		}
 	}
 }

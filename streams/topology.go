@@ -28,7 +28,7 @@ func NewTopology(applicationID string) *Topology {
 // AdvanceWhenIdle lets windows close, event-time timers fire and entries expire without new input.
 // Once a task has had neither records nor lag for wait, its stream time starts to advance at the
 // rate of the wall clock, in steps of wait or one second, whichever is shorter. The next record
-// stops the advance.
+// stops the advance, and so does the wall clock itself; see [Topology.LimitTimeAhead].
 //
 // Records that arrive afterwards may be late, so choose a wait above the producers' longest delay.
 // By default, only records advance stream time. That includes the records that a step filters out;
@@ -88,6 +88,7 @@ func (t *Topology) build() (*graph.Graph, error) {
 	g, err := t.builder.Build()
 	if err == nil && g.AheadMillis == 0 {
 		g.AheadMillis = time.Hour.Milliseconds()
+		g.ClockBound = true
 	}
 	return g, err
 }

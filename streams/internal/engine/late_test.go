@@ -53,3 +53,29 @@ func TestNewWindowsNeedAGrace(t *testing.T) {
 		in.stop()
 	}
 }
+
+func TestEarlyRecordInABacklogMakesNoneLate(t *testing.T) {
+	f := newFixture(t)
+	const minutes = 30
+	now := time.Now()
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	send := func(partition int32, value string, at time.Time) {
+		r := &kgo.Record{Topic: "lines", Partition: partition, Value: []byte(value), Timestamp: at}
+		suite.NoError(t, client.ProduceSync(t.Context(), r).FirstErr())
+	}
+	send(0, "k", now.Add(10*time.Minute))
+	for i := range minutes {
+		for partition := range int32(2) {
+			send(partition, "k", now.Add(time.Duration(i-minutes)*time.Minute))
+		}
+	}
+	topology := streams.NewTopology("app")
+	byValue := func(_, value string) string { return value }
+	grouped := streams.GroupBy(from(topology, "lines"), "g", byValue, streams.String, streams.String)
+	streams.WindowedBy(grouped, streams.TumblingWindows(time.Minute).Grace(0)).Count("n")
+	in := f.start(topology, streams.Config{})
+	f.await("the records", func() bool { return in.Metrics().Processed == 2*(1+2*minutes) })
+	if late := in.Metrics().Late; late > 0 {
+		t.Errorf("%d records were late", late)
+	}
+}

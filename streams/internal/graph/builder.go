@@ -17,6 +17,9 @@ type Builder struct {
 	// AheadMillis, if positive, is how far a record may be ahead of both the wall clock and stream
 	// time and still advance stream time.
 	AheadMillis int64
+	// ClockBound is set if stream time does not pass the wall clock. AheadMillis then limits only the
+	// times by which records are ordered.
+	ClockBound bool
 	// PrefersOrder is set if the user accepts the cost of loops.
 	PrefersOrder bool
 

@@ -13,6 +13,7 @@ type Graph struct {
 	Application   string
 	IdleMillis    int64 // see Builder
 	AheadMillis   int64 // see Builder
+	ClockBound    bool  // see Builder
 	PrefersOrder  bool  // see Builder
 	Subtopologies []*Subtopology
 	Topics        []*Topic // the topics of sources and sinks
@@ -53,6 +54,7 @@ func (b *Builder) assemble() *Graph {
 		Application: b.application, IdleMillis: b.IdleMillis, AheadMillis: b.AheadMillis,
 		PrefersOrder: b.PrefersOrder, Topics: b.topics, Stores: b.stores, nodes: b.nodes,
 		Declarations: b.declarations, starts: b.starts, declared: b, byID: b.nodes,
+		ClockBound: b.ClockBound,
 	}
 	var connected [][]*Node
 	for _, n := range b.nodes {

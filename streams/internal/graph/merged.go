@@ -92,6 +92,7 @@ func (g *Graph) bypassing(topics []*Topic) *Graph {
 	b.topics = filter(b.topics, func(t *Topic) bool { return !slices.Contains(topics, t) })
 	b.nodes = nil
 	b.AheadMillis = g.AheadMillis
+	b.ClockBound = g.ClockBound
 	copies := make([]*Node, len(g.declared.nodes))
 	for _, n := range g.declared.nodes {
 		switch {

@@ -20,7 +20,7 @@ func (t *Task) execute(in *Input) {
 	switch t.step.Kind {
 	case RecordStep:
 		if !in.decoded {
-			in.headTime = in.source.Decode(&t.step.Record)
+			in.decode(&t.step.Record)
 		}
 		in.decoded = false
 		t.checkTime(in.headTime)

@@ -46,7 +46,8 @@ func (t *Task) Advance(now int64) (*Step, error) {
 	if !t.Idle(now) {
 		return nil, nil
 	}
-	t.step = Step{Kind: IdleStep, Now: now, StreamTime: min(t.streamTime+now-t.idle.from, TimeMax)}
+	streamTime := min(t.streamTime+now-t.idle.from, TimeMax)
+	t.step = Step{Kind: IdleStep, Now: now, StreamTime: t.bounded(streamTime, now)}
 	step, err := t.run(nil)
 	if step != nil {
 		t.idle.from = now

@@ -39,6 +39,8 @@ type Input struct {
 
 	decoded  bool // source holds the head record, whose event time is headTime
 	headTime int64
+	place    int64 // see placeHead
+	punctual punctual
 }
 
 // Add queues records, copying the slice but not their bytes. The argument next is the offset to
@@ -134,20 +136,25 @@ func (in *Input) pop() {
 	in.head++
 }
 
-// peekTime returns the event time of the head record. For a record that fails to decode it returns
-// the lowest time, so that the record is processed next and fails under the error policy. A record
-// that is too far ahead would block the records behind it, so its time is shifted below 0. Such
-// records keep their order among each other.
+// peekTime returns the place of the head record in time. For a record that fails to decode it
+// returns the lowest time, so that the record is processed next and fails under the error policy. A
+// record that is too far ahead would block the records behind it, so its time is shifted below 0.
+// Such records keep their order among each other.
 func (in *Input) peekTime() int64 {
 	if !in.decoded {
-		in.headTime = math.MinInt64
-		decode := func() { in.headTime = in.source.Decode(&in.records[in.head]) }
-		in.decoded = in.task.try(decode) == nil
+		in.place = math.MinInt64
+		in.decoded = in.task.try(func() { in.decode(&in.records[in.head]) }) == nil
 	}
-	if in.task.ahead(in.headTime, in.task.step.Now) {
-		return min(in.headTime, TimeMax) - TimeMax - 1
+	if in.task.farAhead(in.place, in.task.step.Now) {
+		return min(in.place, TimeMax) - TimeMax - 1
 	}
-	return in.headTime
+	return in.place
+}
+
+// decode decodes the head record.
+func (in *Input) decode(r *gateway.Record) {
+	in.headTime = in.source.Decode(r)
+	in.place = in.placeHead()
 }
 
 func recordBytes(r *gateway.Record) int {

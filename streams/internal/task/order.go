@@ -135,7 +135,7 @@ func (in *Input) earliest() (time, offset int64, found bool) {
 		return in.orderTime(), in.Position(), in.decoded
 	}
 	time, offset, found = in.merger.Head()
-	if !in.merger.Ordered() && in.task.ahead(time, in.task.step.Now) {
+	if !in.merger.Ordered() && in.task.farAhead(time, in.task.step.Now) {
 		time = watermark.None
 	}
 	return time, offset, found
@@ -144,10 +144,10 @@ func (in *Input) earliest() (time, offset int64, found bool) {
 // orderTime returns the order time of the record that was decoded last. A time that is too far
 // ahead does not count, since it would delay the records that follow.
 func (in *Input) orderTime() int64 {
-	if in.headTime > TimeMax || in.task.ahead(in.headTime, in.task.step.Now) {
+	if in.place > TimeMax || in.task.farAhead(in.place, in.task.step.Now) {
 		return in.clock
 	}
-	return max(in.clock, in.headTime)
+	return max(in.clock, in.place)
 }
 
 // choose returns the earliest record.

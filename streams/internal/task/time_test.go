@@ -20,6 +20,15 @@ func TestRecordAheadDoesNotBlockItsInput(t *testing.T) {
 	expectSteps(t, task, 1, 5000, 2, 3, 4)
 }
 
+func TestRecordAheadTakesThePlaceOfItsSuccessor(t *testing.T) {
+	task, a, b := start(t, Config{})
+	task.config.Graph.AheadMillis = 1_000_000
+	task.config.Graph.ClockBound = true
+	add(a, 1, 600_000, 600_001, 4, 600_002, 600_003)
+	add(b, 2, 3, 5)
+	expectSteps(t, task, 1, 2, 3, 600_000, 600_001, 4, 5, 600_002, 600_003)
+}
+
 func TestTimerWaitsForMark(t *testing.T) {
 	task, a, b := start(t, Config{})
 	task.config.Routes.Lookup = func(string, bool) (int32, error) { return 1, nil }
