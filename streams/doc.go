@@ -68,8 +68,8 @@
 //
 // # Limits
 //
-// All output of one record is buffered in memory, including the windows that it closes and the
-// foreign-key rows that it updates.
+// All output of one record is buffered in memory, including the windows that it closes, the rows
+// that it expires and the foreign-key rows that it updates.
 //
 // A commit records each store and each upstream task in the offset metadata. Raise the brokers'
 // offset.metadata.max.bytes if a task has more than about 500 upstream tasks, or a subtopology has

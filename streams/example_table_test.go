@@ -34,6 +34,7 @@ func ExampleAggregate() {
 	// Output:
 	// ada: ["tea"]
 	// ada: ["tea","milk"]
+	// ada: deleted
 	// ada: ["bread"]
 }
 

@@ -17,16 +17,16 @@ type StoreOption struct {
 }
 
 // TTL expires an entry once the task's stream time reaches the entry's timestamp plus ttl. Lookups
-// and queries then find nothing, an aggregate restarts, and the entry is eventually deleted from
-// the store and its changelog. An expired entry stays expired if the TTL is raised or removed.
+// and queries then find nothing, an aggregate restarts, and the entry is deleted from the store
+// and its changelog. An expired entry stays expired if the TTL is raised or removed.
 //
 // A write is never lost: if its timestamp has already expired, the entry receives stream time as
 // its timestamp, and [Metrics].Expired counts the write. The emitted update keeps its own time, but
 // later aggregates and table joins of the row inherit the new one.
 //
-// Expiry emits no update, so later stores keep what they derived from the entry: a regrouped
-// aggregate does not subtract it, and a foreign-key join keeps its result and its subscription.
-// To propagate a deletion, emit a tombstone from a timer of [Process].
+// A table emits a tombstone for an expired row, with the time of its expiry, so later steps drop
+// what they derived from it. To find those rows, a task scans the store when it starts and eight
+// times per ttl, and keeps the keys that expire before the next scan in memory.
 func TTL(ttl time.Duration) StoreOption { return StoreOption{ttl: ttl} }
 
 // Versioned orders the updates of each key by timestamp instead of by arrival, and keeps earlier

@@ -83,7 +83,7 @@ func (t *Table[K, V]) Materialize(name string, options ...StoreOption) *Table[K,
 // Coalesce returns a view that emits only each key's last update before a commit, in the order in
 // which the keys first changed. Table joins see an update once it is emitted. The final rows are
 // the same, but the intermediate updates depend on when commits occur. A row that is inserted and
-// deleted between two commits emits nothing, unless the table has a [TTL].
+// deleted between two commits emits nothing.
 //
 // A task holds back at most 100,000 keys per commit, and emits the updates of further keys at once.
 // It holds nothing back from a table that a stream joins, directly or after further steps, because

@@ -111,7 +111,7 @@ func (c *scan) emitDirty() {
 }
 
 func (c *scan) emit(key, stamped []byte) {
-	if value, timestamp := unstamp(stamped); timestamp >= c.store.horizon {
+	if value, timestamp := unstamp(stamped); !c.store.hides(timestamp) {
 		c.stopped = !c.visit(key[:len(key):len(key)], value, timestamp)
 	}
 }

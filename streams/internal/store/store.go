@@ -41,6 +41,8 @@ type Store struct {
 	horizon          int64 // entries with an earlier timestamp have expired
 	committedHorizon int64
 	sweep            sweep
+	keepsExpired     bool // see KeepExpired
+	expiry           expiryQueue
 }
 
 // undo holds an entry's state from before a write.
@@ -77,7 +79,7 @@ func (s *Store) Get(key []byte) (value []byte, timestamp int64, found bool) {
 	if !e.present {
 		return nil, 0, false
 	}
-	if value, timestamp = unstamp(e.stamped); timestamp < s.horizon {
+	if value, timestamp = unstamp(e.stamped); s.hides(timestamp) {
 		return nil, 0, false
 	}
 	return value, timestamp, true
@@ -102,6 +104,7 @@ func (s *Store) Put(key, value []byte, timestamp int64) {
 	}
 	e := s.write(key, value, timestamp)
 	e.present, e.wasPut = true, true
+	s.expiry.add(key, timestamp)
 }
 
 // Delete deletes key. The timestamp is that of the changelog's tombstone.
@@ -154,6 +157,9 @@ func (s *Store) RollbackTo(mark int) {
 		s.dirtyBytes -= e.bytes()
 		e.stamped, u.stamped = u.stamped, e.stamped
 		e.present, e.dirty = u.present, u.wasDirty
+		if s.keepsExpired {
+			s.requeue(e)
+		}
 		if e.dirty {
 			s.dirtyBytes += e.bytes()
 		} else {

@@ -34,12 +34,16 @@ func (s *Store) ExpireBefore(horizon int64) {
 // Horizon returns the lowest timestamp that has not expired.
 func (s *Store) Horizon() int64 { return s.horizon }
 
+// hides reports whether reads ignore an entry with this timestamp.
+func (s *Store) hides(timestamp int64) bool { return timestamp < s.horizon && !s.keepsExpired }
+
 // Resume prepares the store for a task with this committed stream time. Entries before horizon, the
 // last committed result of Horizon, stay expired even if the TTL has been raised or removed since.
 // An empty store ignores horizon, which may be that of a discarded store of the same name. Put
 // calls onExpiredWrite when it replaces a timestamp.
 func (s *Store) Resume(streamTime, horizon int64, onExpiredWrite func()) {
 	s.horizonMin, s.onExpiredWrite = NoHorizon, onExpiredWrite
+	s.expiry = expiryQueue{} // the store may have been restored, or its writes aborted
 	if horizon != NoHorizon {
 		s.fail(s.backend.Range(nil, nil, false, func(_, _ []byte) bool {
 			s.horizonMin = horizon
@@ -58,7 +62,7 @@ func (s *Store) SetCommittedTime(streamTime int64) {
 
 // Expire deletes some of the expired entries. Call it before Changes.
 func (s *Store) Expire() {
-	if s.horizon == NoHorizon {
+	if s.horizon == NoHorizon || s.keepsExpired {
 		return
 	}
 	from := s.sweep.next

@@ -26,11 +26,7 @@ func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 	bufferOf := func(op *task.Operator) *coalescer[K, V] {
 		node := out.Port.Node
 		return task.Shared(op, node, func() *coalescer[K, V] {
-			c := newCoalescer(op.For(node), in.Codecs)
-			for _, s := range in.Stores {
-				c.rowsExpire = c.rowsExpire || s.TTLMillis > 0
-			}
-			return c
+			return newCoalescer(op.For(node), in.Codecs)
 		})
 	}
 	open := func(op *task.Operator, emit func(Change[K, V])) func(Change[K, V]) {
@@ -65,9 +61,6 @@ type coalescer[K, V any] struct {
 	emit   func(Change[K, V])
 	keys   *flow.Coder[K]
 	values flow.Codec[V] // for dead letters; may be nil
-	// rowsExpire is set if the input has a TTL. Rows then expire without a tombstone, so every
-	// deletion must be emitted.
-	rowsExpire bool
 
 	held      []heldChange[K, V] // in the order of each key's first change
 	index     map[string]int     // encoded key to position in held
@@ -87,9 +80,7 @@ type heldChange[K, V any] struct {
 
 // isNoOp reports whether a change can be dropped, because the row is absent both before and after
 // it.
-func (c *coalescer[K, V]) isNoOp(h *heldChange[K, V]) bool {
-	return !h.New.Present && !h.Old.Present && !c.rowsExpire
-}
+func (h *heldChange[K, V]) isNoOp() bool { return !h.New.Present && !h.Old.Present }
 
 // overwritten is the previous state of held[index].
 type overwritten[V any] struct {
@@ -129,7 +120,7 @@ func (c *coalescer[K, V]) beginStep() {
 	kept := 0
 	for i := range c.held {
 		h := &c.held[i]
-		if c.isNoOp(h) {
+		if h.isNoOp() {
 			delete(c.index, h.encodedKey)
 			continue
 		}
@@ -181,7 +172,7 @@ func (c *coalescer[K, V]) flush() {
 	key := []byte{}
 	for i := range c.held {
 		h := &c.held[i]
-		if c.flushed++; c.isNoOp(h) {
+		if c.flushed++; h.isNoOp() {
 			continue
 		}
 		key = append(key[:0], h.encodedKey...)

@@ -43,9 +43,8 @@ func TestCoalesceEmitsDeletionOfExpiredRow(t *testing.T) {
 	rows := textStream(topology, "in").ToTable("rows", streams.TTL(time.Millisecond))
 	s := start(t, topology, rows.Coalesce().ToStream(), streamstest.DriverConfig{})
 	s.pipe("in", "a", "1", 1)
-	streamstest.Input(s.Driver, "in", streams.String, streams.Bytes).
-		PipeAt("a", nil, time.UnixMilli(9))
-	s.expect("a=1@1", "a=-@9")
+	s.pipe("in", "b", "2", 9)
+	s.expect("a=1@1", "a=-@2", "b=2@9")
 }
 
 func TestCoalescedUpdateFailsAlone(t *testing.T) {

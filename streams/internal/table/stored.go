@@ -73,10 +73,15 @@ func stored[In, K, V any](
 		out.OpenLookupAt = func(op *task.Operator) LookupAt[K, V] { return openLookupAt(op, to) }
 	}
 	out.Port = flow.Then(in, kind, func(op *task.Operator, emit func(Change[K, V])) func(In) {
-		return open(&writer[K, V]{
+		w := &writer[K, V]{
 			reader: newReader(op, to), op: op, emit: emit, oldRows: needs&OldRows != 0,
 			copies: op.CopySinks(), keyCodec: to.Codecs.Key, history: writeHistory(op, to.Store),
-		})
+		}
+		if ttlMillis := to.Store.TTLMillis; ttlMillis > 0 && out.Port.IsConnected() {
+			w.store.KeepExpired()
+			op.OnExpiry(func() { w.expire(ttlMillis) })
+		}
+		return open(w)
 	}, out.Stores...)
 	out.Port.Node.Copy = openCopier
 	return out
@@ -151,4 +156,25 @@ func (w *writer[K, V]) writeEncoded(encodedKey, value []byte, c Change[K, V]) {
 	}
 	w.sendToCopies(encodedKey, value, c.New.Time)
 	w.emit(c)
+}
+
+// expire deletes the rows that have expired, and emits their tombstones. Each fails independently
+// of the step.
+func (w *writer[K, V]) expire(ttlMillis int64) {
+	for {
+		key, data, timestamp, found := w.store.NextExpired()
+		if !found {
+			return
+		}
+		expiredAt := min(timestamp+ttlMillis, w.op.StreamTime())
+		w.store.Delete(key, expiredAt)
+		w.sendToCopies(key, nil, expiredAt)
+		w.op.Isolate("expired row", key, nil, expiredAt, func() {
+			c := Change[K, V]{Key: w.keys.Decode(key), New: Row[V]{Time: expiredAt}}
+			if w.oldRows {
+				c.Old = rowOf(w.null, w.values.Decode(data), timestamp)
+			}
+			w.emit(c)
+		})
+	}
 }

@@ -68,7 +68,7 @@ func TestAggregateRestartsAfterTTL(t *testing.T) {
 	s.pipe("in", "b", "3", 1999)
 	s.Restart()
 	s.pipe("in", "a", "4", 1500)
-	s.expect("a=1@0", "a=12@999", "b=3@1999", "a=4@1500")
+	s.expect("a=1@0", "a=12@999", "a=-@1999", "b=3@1999", "a=4@1500")
 }
 
 func TestMistakesNameTheirLineAndRemedy(t *testing.T) {

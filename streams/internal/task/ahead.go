@@ -62,7 +62,7 @@ func (t *Task) observe(timestamp int64) {
 			l.standIn = t.step.Now
 		}
 	}
-	t.setStreamTime(max(t.streamTime, l.standIn))
+	t.advanceTo(l.standIn)
 }
 
 // Observed returns the time to which a record with this timestamp may advance an operator's own

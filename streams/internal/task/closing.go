@@ -117,7 +117,7 @@ func (o *Operator) awaitStreamTime(awaited *int64) {
 	o.OnInputTime(due, func(time int64) {
 		t := o.task
 		if time > t.streamTime {
-			t.setStreamTime(time)
+			t.advanceTo(time)
 			t.idle.from = max(t.idle.from, t.step.Now) // an idle advance must not add the same period
 		}
 		t.runHooks(o.hooks.advance)

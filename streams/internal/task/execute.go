@@ -34,10 +34,11 @@ func (t *Task) execute(in *Input) {
 		if !t.synchronous() {
 			t.step.Lag = max(t.step.Now-t.timersUntil(), 0)
 		}
+		t.advanceTo(t.streamTime) // a deployment may have lowered a TTL
 		t.runHooks(t.hooks.tick)
 		t.runHooks(t.hooks.record)
 	case IdleStep:
-		t.setStreamTime(max(t.streamTime, t.step.StreamTime))
+		t.advanceTo(t.step.StreamTime)
 		t.runHooks(t.hooks.advance)
 	case InitStep:
 		t.runHooks(t.hooks.init)
@@ -63,6 +64,14 @@ func (t *Task) checkTime(timestamp int64) {
 		t.fail(fmt.Errorf("invalid timestamp %d ms; set a time between 1970 and 2262, "+
 			"for input with EventTime", timestamp))
 	}
+}
+
+// advanceTo raises stream time, and emits what expires by then.
+func (t *Task) advanceTo(streamTime int64) {
+	t.setStreamTime(max(t.streamTime, streamTime))
+	dropped := t.counters.Dropped
+	t.runHooks(t.hooks.expire)
+	t.counters.Dropped = dropped // the step's record would otherwise count as dropped for closers
 }
 
 func (t *Task) setStreamTime(streamTime int64) {

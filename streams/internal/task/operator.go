@@ -26,7 +26,7 @@ type Operator struct {
 
 type hooks struct {
 	begin, record, advance, tick, flush, rollback []func()
-	init                                          []func()
+	init, expire                                  []func()
 	deadline, promptDeadline                      []func() int64 // of WallClock and PromptClock
 }
 
@@ -34,6 +34,7 @@ func (h *hooks) add(other hooks) {
 	h.begin = append(h.begin, other.begin...)
 	h.record = append(h.record, other.record...)
 	h.advance = append(h.advance, other.advance...)
+	h.expire = append(h.expire, other.expire...)
 	h.tick = append(h.tick, other.tick...)
 	h.flush = append(h.flush, other.flush...)
 	h.rollback = append(h.rollback, other.rollback...)
@@ -143,6 +144,9 @@ func (o *Operator) OnStreamTime(hook func(streamTime int64)) {
 	o.OnIdle(hook)
 	o.hooks.record = append(o.hooks.record, func() { hook(o.task.streamTime) })
 }
+
+// OnExpiry calls hook when entries may have expired, before other operators learn the stream time.
+func (o *Operator) OnExpiry(hook func()) { o.hooks.expire = append(o.hooks.expire, hook) }
 
 // OnTick calls hook with the time of WallClock or PromptClock, once that has reached the time that
 // deadline returns. The hook may also run earlier, when another deadline is reached.
