@@ -35,6 +35,8 @@ import "odradek/internal/client/manifest"
 //     `odradek streams reset --input` loads them instead.
 //   - Add a [GroupTableBy] over a table that has rows, or discard such a table: Keep.
 //   - Recreate an input, or lose its committed offsets: [Topology.DiscardOffsets].
+//   - Lose unprocessed input, or the start of a table's topic, to retention or DeleteRecords:
+//     `odradek streams reset --accept-loss`.
 //   - Add partitions to an input that a store depends on: DiscardStore. Also add a
 //     [Stream.Repartition] before the store, because a key's old and new records are in different
 //     partitions.

@@ -13,9 +13,10 @@ import (
 type GlobalTable[K, V any] struct{ rows table.Table[K, V] }
 
 // FromGlobalTable reads all partitions of a topic into the named store. The topic should be
-// compacted, because the store is restored from it. Keys are decoded as they are loaded, so they
-// may have any spelling that the codec reads. A value is decoded when a lookup finds it: a
-// malformed value fails the stream record that joins it.
+// compacted, because the store is restored from it: an instance stops if retention has removed
+// records that it has yet to load. Keys are decoded as they are loaded, so they may have any
+// spelling that the codec reads. A value is decoded when a lookup finds it: a malformed value fails
+// the stream record that joins it.
 func FromGlobalTable[K, V any](
 	t *Topology, topic, name string, key Codec[K], value Codec[V],
 ) *GlobalTable[K, V] {

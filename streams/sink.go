@@ -4,6 +4,9 @@ import "odradek/streams/internal/flow"
 
 // To writes the stream to a topic. Keys are partitioned as by Java's producer. A record with a
 // null key keeps the number of its input partition, modulo the topic's partition count.
+//
+// A missing topic is created. It is compacted if the topology reads it as a table, or writes only
+// the updates of tables without windows to it.
 func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
 	flow.Sink(s.port, s.topology.builder.Topic(topic), givenCodecs(s.topology, "To", key, value))
 }

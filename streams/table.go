@@ -27,6 +27,9 @@ func FromTable[K, V any](
 // ToTable keeps each key's latest value in the named store. The last record to arrive wins, even
 // if it has an earlier timestamp, unless the table is [Versioned]. Records with a null key are
 // dropped.
+//
+// A table needs its input from the first record. If it must be built from a topic that is not
+// compacted and whose start has been deleted, the application stops with [ErrIncompatible].
 func (s *Stream[K, V]) ToTable(name string, options ...StoreOption) *Table[K, V] {
 	in := s.GroupByKey().storedInput("ToTable", name)
 	to := addTableStorage(s.topology, name, in.codecs, options)
@@ -35,9 +38,9 @@ func (s *Stream[K, V]) ToTable(name string, options ...StoreOption) *Table[K, V]
 
 // ToStream returns the table's updates, with a null value for each deletion.
 func (t *Table[K, V]) ToStream() *Stream[K, V] {
-	return &Stream[K, V]{
-		topology: t.topology, port: table.ToStream(t.rows), codecs: t.rows.Codecs, guessed: true,
-	}
+	port := table.ToStream(t.rows)
+	_, port.Node.Windowed = any(new(K)).(interface{ isWindowed() })
+	return &Stream[K, V]{topology: t.topology, port: port, codecs: t.rows.Codecs, guessed: true}
 }
 
 // Filter returns a view of the rows for which keep returns true. A row that stops matching yields

@@ -16,6 +16,8 @@ type Windowed[K any] struct {
 	Start, End time.Time
 }
 
+func (Windowed[K]) isWindowed() {}
+
 func windowedKey[K any](key K, w window.Window) Windowed[K] {
 	return Windowed[K]{key, timeOf(w.Start), timeOf(w.End)}
 }

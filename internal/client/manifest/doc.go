@@ -15,6 +15,8 @@
 // Committed offsets also carry a [Stamp], which is written in the same transaction as the work. It
 // catches what a member with a stale revision would miss.
 //
+// A revision also lists each [Gap]: deleted input without which an operator lets tasks continue.
+//
 // The log also records each [Incident]: a restore about which an operator must decide. And it
 // records each [Omission]: a topic that a stamp had no space for, and each [Sighting]: a
 // sampled key of merged inputs in a task, or a key of a store that a partitioner has not placed.

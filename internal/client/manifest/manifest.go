@@ -30,6 +30,8 @@ type Manifest struct {
 	Discarded []Binding `json:"discarded,omitempty"`
 	// Applied lists all declarations that were deployed. They have no further effect.
 	Applied []Declaration `json:"applied,omitempty"`
+	// Gaps lists the deleted input that an operator has accepted.
+	Gaps []Gap `json:"gaps,omitempty"`
 	// Pristine is set from an application's first start until an instance sees a committed offset.
 	Pristine bool `json:"pristine,omitempty"`
 }
@@ -54,6 +56,10 @@ type Start struct {
 	Partition int32 `json:"partition"`
 	Offset    int64 `json:"offset,omitempty"`
 }
+
+// Beginning is the Start.Offset of a partition that is read from wherever it then starts. With any
+// other offset, a task stops if the records from there on were deleted.
+const Beginning = -1
 
 // ID is a topic ID. Its text form is Kafka's.
 type ID [16]byte
@@ -127,10 +133,19 @@ func (m *Manifest) Discard(t gateway.Topic) {
 func (m *Manifest) Rewind(t gateway.Topic) {
 	b, _ := m.Binding(t.Name)
 	m.Pristine = false
-	m.bind(Binding{Topic: t.Name, ID: t.ID, Matched: b.Matched}.grown(t.Partitions))
+	m.bind(Binding{Topic: t.Name, ID: t.ID, Matched: b.Matched}.grown(t.Partitions).rewound())
 }
 
-// grown returns the binding with added partitions, which start at their beginning.
+// rewound returns the binding with Beginning as each of its start positions.
+func (b Binding) rewound() Binding {
+	b.Starts = slices.Clone(b.Starts)
+	for i := range b.Starts {
+		b.Starts[i].Offset = Beginning
+	}
+	return b
+}
+
+// grown returns the binding with added partitions, which start at offset 0.
 func (b Binding) grown(partitions int32) Binding {
 	b.Starts = slices.Clone(b.Starts)
 	for ; b.Partitions < partitions; b.Partitions++ {

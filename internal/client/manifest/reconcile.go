@@ -40,7 +40,7 @@ type Cluster struct {
 	// HasData reports whether a changelog has records, or a repartition topic has unprocessed ones.
 	HasData func(topic string) bool
 	// StartOffsets returns the start position in each partition of a new input, given the name or the
-	// pattern that selects it. It returns nil for the beginning.
+	// pattern that selects it. It returns nil for offset 0.
 	StartOffsets func(source, topic string) []int64
 }
 

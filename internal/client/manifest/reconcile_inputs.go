@@ -50,7 +50,9 @@ func (r *reconciler) bindInput(source, topic string) {
 	switch {
 	case !bound:
 		b = Binding{Topic: topic, ID: t.ID}.grown(t.Partitions)
-		if !r.hasOffsets(topic) && !r.wasMatched(topic) {
+		if r.hasOffsets(topic) {
+			b = b.rewound()
+		} else if !r.wasMatched(topic) {
 			offsets := r.StartOffsets(source, topic)
 			for p := range min(len(offsets), len(b.Starts)) {
 				b.Starts[p].Offset = offsets[p]

@@ -40,6 +40,9 @@ type State struct {
 	Needs []string `json:"needs,omitempty"`
 }
 
+// TableWriter is the Format.Writer of a store that keeps the latest value of each key.
+const TableWriter = "table"
+
 // IsStore reports whether s is a store, as opposed to a repartition topic.
 func (s State) IsStore() bool { return strings.HasSuffix(s.Topic, changelogSuffix) }
 

@@ -176,8 +176,7 @@ func offsetsOutOfRange(f *fixture) {
 
 	suite.NoError(f, f.admin.CommitAllOffsets(f.Context(), "app", at(0)))
 	f.succeed(f.admin.DeleteRecords(f.Context(), at(1)))
-	f.start(copyTopic("in"), streams.Config{}).awaitLog("deleted before it was processed")
-	f.read("out", 1)
+	f.start(copyTopic("in"), streams.Config{}).expectError("the offsets 0 to 0 of in-0")
 }
 
 // faultyBackend fails the next write with the error in fault.

@@ -56,19 +56,22 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	if err != nil {
 		return err
 	}
-	for i, committed := range t.offsets {
-		if committed.Offset == gateway.NoOffset {
-			offset, ok := d.manifest.Start(inputs[i], e.layout.IDs[committed.Topic])
+	for i, position := range t.offsets {
+		committed := exists(position)
+		if !committed {
+			offset, ok := d.manifest.Start(inputs[i], e.layout.IDs[position.Topic])
 			if !ok {
 				return e.awaitManifest() // the comparison reports the lost offset
 			}
-			committed.Offset = offset
-		} else if committed.Offset < starts[i] {
-			e.logger.Warn("input was deleted before it was processed; raise the topic's retention",
-				"partition", inputs[i].String(), "from", committed.Offset, "to", starts[i])
+			position.Offset = offset
+		}
+		if err := e.checkInput(position, committed, starts[i]); err != nil {
+			return err
+		}
+		if position.Offset < starts[i] {
 			t.unstamped = true // downstream tasks wait for the new position
 		}
-		t.offsets[i].Offset = max(committed.Offset, starts[i])
+		t.offsets[i].Offset = max(position.Offset, starts[i])
 	}
 	return e.checkRejected(t)
 }

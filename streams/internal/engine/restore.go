@@ -37,6 +37,7 @@ func (e *Engine) newRestorer() (*replica.Restorer, error) {
 		Gateway: e.gateway, Reader: reader, Logger: c.Logger, Lock: c.Lock,
 		Application: c.Graph.Application,
 		Topics:      func() *topics.Set { return e.layout.Set },
+		CheckGlobal: e.checkGlobal,
 		Active: func(s *replica.Store) bool {
 			return slices.ContainsFunc(e.tasks,
 				func(t *assigned) bool { return t.role == active && slices.Contains(t.stores, s) })

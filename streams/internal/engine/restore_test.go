@@ -65,9 +65,16 @@ func topicsOfTables(f *fixture) {
 	streams.FromGlobalTable(t, "both", "both", text, text)
 	streams.FromTable(t, "table", "table", text, text)
 	from(t, "both").Merge(from(t, "stream")).To("out", text, text)
-	f.start(t, streams.Config{}).awaitLog("odradek configs alter topic theirs cleanup.policy=compact")
+	counts := lines.GroupByKey().Count("counts").ToStream()
+	streams.MapValues(counts, func(int64) string { return "" }).To("rows", text, text)
+	streams.SelectKey(counts, func(string, int64) string { return "" }).
+		To("rekeyed", text, streams.Decimal)
+	streams.WindowedBy(lines.GroupByKey(), streams.TumblingWindows(time.Hour)).Count("hourly").
+		ToStream().To("windows", streams.TimeWindowed(text, time.Hour), streams.Decimal)
+	f.start(t, streams.Config{}).awaitLog("recorded the topology")
 	for topic, want := range map[string]string{"global": "compact 0", "table": "compact 0",
-		"both": "compact 604800000", "stream": "delete 0"} {
+		"both": "compact 604800000", "stream": "delete 0", "theirs": "delete 0",
+		"rows": "compact 604800000", "rekeyed": "delete 0", "windows": "delete 0"} {
 		described, err := f.admin.DescribeTopicConfigs(f.Context(), topic)
 		suite.NoError(f, err)
 		values := map[string]string{}

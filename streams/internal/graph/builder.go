@@ -52,6 +52,8 @@ type Node struct {
 	Converges bool
 	// Closes is set if the node emits records when event time passes; see task.Operator.OnInputTime.
 	Closes bool
+	// Windowed is set if the node turns a table whose keys are windows into a stream.
+	Windowed bool
 	// LooksUp has, for each table that a step reads as of the time of a stream's record, the node that
 	// emits the table's changes.
 	LooksUp []*Node

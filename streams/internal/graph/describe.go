@@ -109,7 +109,7 @@ func writerClass(kind string) string {
 	case kind == "Process":
 		return "processor"
 	case kind == "ToTable" || kind == "Materialize":
-		return "table"
+		return manifest.TableWriter
 	case strings.Contains(kind, "LeftJoin"):
 		return "left join"
 	case strings.Contains(kind, "Join"):

@@ -160,7 +160,7 @@ func (c *Check) loadStart(in *input) {
 	in.origin = lost
 	if start, pending := m.Start(in.TopicPartition, b.ID); pending {
 		in.origin = initial
-		in.position = min(start, end)
+		in.position = min(max(start, 0), end)
 	}
 }
 

@@ -45,14 +45,11 @@ func (r *Restorer) checkStart(l *changelog, logStartOffset int64) error {
 		return nil
 	}
 	l.logStartOffset = logStartOffset
-	message := "a changelog has lost records, so only the local state is complete and the task " +
-		"cannot move to another instance; " + r.resetHint()
-	if s.Spec.Global {
-		message = "a global table's topic has lost records, so instances that loaded it earlier can " +
-			"have more rows; produce the missing rows again"
+	if !s.Spec.Global {
+		r.Logger.Warn("a changelog has lost records, so only the local state is complete and the task "+
+			"cannot move to another instance; "+r.resetHint(), "store", s.Spec.Name,
+			"partition", l.TopicPartition.String(), "log_start_offset", logStartOffset)
 	}
-	r.Logger.Warn(message, "store", s.Spec.Name, "partition", l.TopicPartition.String(),
-		"log_start_offset", logStartOffset)
 	return nil
 }
 

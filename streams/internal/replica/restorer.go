@@ -34,6 +34,8 @@ type Restorer struct {
 	// Topics returns the current topics, and Active whether a store's task is active here.
 	Topics func() *topics.Set
 	Active func(*Store) bool
+	// CheckGlobal is called before a partition of a global store is read from its log start offset.
+	CheckGlobal func(p gateway.TopicPartition, logStartOffset int64) error
 
 	suspects []*changelog // the followed changelogs that may end before their committed end
 	logs     map[gateway.TopicPartition]*changelog
@@ -44,7 +46,7 @@ type Restorer struct {
 // Follow starts to read a store's changelog. It first discards local state that the changelog
 // cannot bring up to date. The restore target is at least the current high watermark, so the
 // restore waits for open transactions to end. Follow fails with ErrRecordsMissing if the changelog
-// lacks records that a task's store needs.
+// lacks records that a task's store needs, and with the error of CheckGlobal.
 func (r *Restorer) Follow(s *Store) error {
 	starts, ends, err := r.boundaries(s)
 	if err != nil {
@@ -61,6 +63,13 @@ func (r *Restorer) Follow(s *Store) error {
 			return err
 		}
 		reason = cmp.Or(reason, l.unusable(starts[i]))
+	}
+	for i, l := range s.logs {
+		if s.Spec.Global && starts[i] > 0 && (reason != "" || l.checkpoint.Offset == 0) {
+			if err := r.CheckGlobal(l.TopicPartition, starts[i]); err != nil {
+				return err
+			}
+		}
 	}
 	if reason != "" {
 		if err := r.Discard(s, reason); err != nil {

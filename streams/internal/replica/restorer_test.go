@@ -52,7 +52,8 @@ func newModel(t rapid.TB) *model {
 	set := &topics.Set{Partitions: graph.Partitions{"log": 1}, IDs: map[string][16]byte{"log": {1}}}
 	m.restorer = &Restorer{Gateway: m, Reader: m, Logger: slog.New(slog.DiscardHandler), Lock: m,
 		Applied: func(*Store, []store.Record) {}, Cleared: func(*Store) { m.discards++ },
-		Topics: func() *topics.Set { return set }, Active: func(*Store) bool { return m.active }}
+		CheckGlobal: func(gateway.TopicPartition, int64) error { return nil },
+		Topics:      func() *topics.Set { return set }, Active: func(*Store) bool { return m.active }}
 	m.restart()
 	return m
 }

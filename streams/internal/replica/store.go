@@ -38,7 +38,7 @@ type changelog struct {
 	committedEnd int64
 	// target is the offset that the current restore must reach.
 	target int64
-	// logStartOffset is the highest one that a warning has reported.
+	// logStartOffset is the highest one that Follow has seen.
 	logStartOffset int64
 	shortfall      shortfall
 	tombstones     tombstones

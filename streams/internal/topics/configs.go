@@ -87,10 +87,6 @@ func (s Setup) readConfigs(names []string) (Configs, error) {
 			denied = append(denied, name)
 		case use != globalTopic:
 			errs = append(errs, p.check(name, use))
-		case p.expires:
-			c.Warnings = append(c.Warnings, fmt.Sprintf("retention deletes rows from %s, the topic of a "+
-				"global table, so instances that load it at different times can join differently; to "+
-				"keep all rows, run `%s`", name, alterCommand(name, "cleanup.policy=compact")))
 		}
 	}
 	if denied != nil {
@@ -192,20 +188,22 @@ func (s Setup) configs(name string) []gateway.TopicConfig {
 	internal := manifest.InternalConfigs()
 	compact := gateway.TopicConfig{Name: "cleanup.policy", Value: "compact"}
 	asTable, asStream := s.readers(name)
-	switch use := s.purposeOf(name); {
+	use := s.purposeOf(name)
+	readAsTable := asTable || use == globalTopic
+	switch {
 	case use == repartitionTopic:
 		return append(internal, gateway.TopicConfig{Name: "cleanup.policy", Value: "delete"},
 			number("retention.ms", -1), number("retention.bytes", -1))
 	case use == stateTopic:
 		return append(internal, compact, number("delete.retention.ms", tombstoneRetention.Milliseconds()))
-	case use != globalTopic && !asTable:
-		return nil
-	case asStream:
-		// The stream needs every record, so keep each one for as long as retention would.
+	case readAsTable && !asStream:
+		return []gateway.TopicConfig{compact}
+	case readAsTable || s.Graph.HoldsTable(name):
+		// A stream needs every record, so keep each one for as long as retention would.
 		return []gateway.TopicConfig{compact,
 			number("min.compaction.lag.ms", retentionDefault.Milliseconds())}
 	}
-	return []gateway.TopicConfig{compact}
+	return nil
 }
 
 // readers reports whether a topic's records go directly into a table, and into any other step.

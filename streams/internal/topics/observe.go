@@ -207,10 +207,15 @@ func (o *observation) hasData(topic string) (found bool) {
 
 // startOffsets implements manifest.Cluster.StartOffsets.
 func (o *observation) startOffsets(source, topic string) (offsets []int64) {
+	// If the instance has waited for the topic, all its records are newer than the instance.
+	awaited := !slices.Contains(*o.Existing, topic)
 	switch position := o.Graph.StartPosition(source); {
-	case o.err != nil || position == graph.Earliest:
-	case position == graph.Latest && !slices.Contains(*o.Existing, topic):
-		// The instance has waited for the topic, so all its records are newer than the instance.
+	case o.err != nil:
+	case (position == graph.Earliest || position == graph.Latest) && awaited:
+	case position == graph.Earliest && o.Graph.FillsTable(topic):
+		// The table needs offset 0, so its tasks stop if that is gone.
+	case position == graph.Earliest:
+		offsets, o.err = o.Gateway.ListOffsets(gateway.LogStartOffset, o.Topics[topic].All())
 	case position == graph.Latest:
 		offsets, o.err = o.Gateway.ListOffsets(gateway.LastStableOffset, o.Topics[topic].All())
 	default:

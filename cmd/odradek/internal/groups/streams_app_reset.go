@@ -44,6 +44,8 @@ type appResetScope struct {
 	Stores []string // stores to empty
 	// AcceptRestore resets nothing, and lets the application continue after a restore has stopped it.
 	AcceptRestore bool
+	// AcceptLoss resets nothing, and lets the application continue after deleted input has stopped it.
+	AcceptLoss bool
 }
 
 // PlanReset returns the steps of a reset. A reset deletes the application's topics, in an order
@@ -55,6 +57,9 @@ func (a *streamsApp) PlanReset(scope appResetScope) ([]appResetStep, error) {
 	}
 	if scope.AcceptRestore {
 		return a.planAcceptance()
+	}
+	if scope.AcceptLoss {
+		return a.planGaps()
 	}
 	if len(scope.Inputs)+len(scope.Stores) > 0 {
 		return a.planPartial(scope)
@@ -155,16 +160,19 @@ func (a *streamsApp) planPartial(scope appResetScope) (steps []appResetStep, err
 	if !a.Recorded {
 		return steps, nil
 	}
-	record := appResetStep{"update manifest", manifest.LogTopic(a.ID),
-		"instances accept the changes below",
-		func(context.Context) error {
-			won, err := a.log.Append(next)
-			if !won && err == nil {
-				return fmt.Errorf("%w: an instance has just changed the manifest", errAppRunning)
-			}
-			return err
-		}}
+	record := a.updateManifest(next, "instances accept the changes below")
 	return append([]appResetStep{record}, steps...), nil
+}
+
+func (a *streamsApp) updateManifest(next *manifest.Manifest, effect string) appResetStep {
+	record := func(context.Context) error {
+		won, err := a.log.Append(next)
+		if !won && err == nil {
+			return fmt.Errorf("%w: an instance has just changed the manifest", errAppRunning)
+		}
+		return err
+	}
+	return appResetStep{"update manifest", manifest.LogTopic(a.ID), effect, record}
 }
 
 // Impact describes the steps of a reset, and returns the state to verify before they run.
@@ -183,11 +191,16 @@ func (a *streamsApp) Impact(ctx context.Context, client *kgo.Client, steps []app
 	slices.Sort(observed)
 	snapshot := impact.Observe(ctx, client, slices.Compact(observed), a.ID)
 	topics, _, err := impact.FindTopics(ctx, client, deleted)
+	if err != nil {
+		return impact.Impact{}, snapshot, err
+	}
 	found := impact.Impact{Effects: []string{"reset application " + a.ID + " as listed"}}
 	if steps[0].Action == acceptAction {
 		found.Effects = []string{"let application " + a.ID + " continue with the listed differences"}
 	}
 	found.Add(impact.OfTopicDeletion(ctx, client, topics))
+	objections, err := a.objectToLostRows(deleted)
+	found.Add(impact.Impact{Objections: objections})
 	return found, snapshot, err
 }
 

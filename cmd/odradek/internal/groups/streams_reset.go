@@ -42,6 +42,9 @@ an internal one is kept, unless it also has the configs with which the library c
 --accept-restore deletes nothing. If an application has stopped because its restored topics and
 offsets disagree, it lists the differences, and records that the application may continue.
 
+--accept-loss deletes nothing either. If an application has stopped because retention or
+DeleteRecords has removed input that it needs, it lets the application continue with what remains.
+
 Without --execute this is a dry run. Stop all instances first. If a reset is interrupted, run it
 again.
 
@@ -52,6 +55,7 @@ Piped output is tab-separated: action, object, effect.`,
 			"odradek streams reset wordcount --input lines --execute    # after recreating the topic",
 			"odradek streams reset wordcount --store counts --execute",
 			"odradek streams reset wordcount --accept-restore --execute",
+			"odradek streams reset wordcount --accept-loss --execute",
 		),
 		Args: cli.Args(1, 1, "the application ID"),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -70,11 +74,18 @@ Piped output is tab-separated: action, object, effect.`,
 	flags.StringSliceVar(&o.scope.Stores, "store", nil, "only empty store `NAME`; may be repeated")
 	flags.BoolVar(&o.scope.AcceptRestore, "accept-restore", false,
 		"keep all state, and accept the differences that a restore has left")
-	o.guard = safety.New(command, o.Console, safety.Execute)
+	flags.BoolVar(&o.scope.AcceptLoss, "accept-loss", false,
+		"keep all state, and continue without the input that was deleted")
+	o.guard = safety.New(command, o.Console, safety.Execute,
+		safety.Force("delete a table even if its topic no longer has all of its rows"))
 	o.asJSON = cli.JSONFlag(command)
 	command.PreRunE = func(*cobra.Command, []string) error {
-		if o.scope.AcceptRestore && (flags.Changed("input") || flags.Changed("store")) {
+		partial := flags.Changed("input") || flags.Changed("store")
+		if o.scope.AcceptRestore && partial {
 			return cli.Usagef("--accept-restore cannot be combined with --input or --store")
+		}
+		if o.scope.AcceptLoss && (partial || o.scope.AcceptRestore) {
+			return cli.Usagef("--accept-loss cannot be combined with --input, --store or --accept-restore")
 		}
 		// An empty value, such as an unset shell variable, must not widen the reset to everything.
 		for name, values := range map[string][]string{"input": o.scope.Inputs, "store": o.scope.Stores} {
@@ -142,7 +153,7 @@ func (o *streamsResetOptions) reset(
 	} else if err != nil {
 		return clierr.Wrap("reset application "+app.ID, err)
 	}
-	if o.scope.AcceptRestore {
+	if o.scope.AcceptRestore || o.scope.AcceptLoss {
 		fmt.Fprintf(o.Console.Err, "application %s continues at its next start\n", app.ID)
 		return nil
 	}

@@ -1,0 +1,187 @@
+package engine_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/testing/suite"
+	"odradek/streams"
+	"odradek/streams/internal/engine"
+)
+
+// The tests of cmd/odradek run the remedies.
+func TestDeletedInput(t *testing.T) {
+	scenarios(t, map[string]func(*fixture){
+		"while down":       deletedWhileDown,
+		"while lagging":    deletedWhileLagging,
+		"only markers":     deletedMarkers,
+		"start of a table": deletedStartOfTable,
+	})
+}
+
+func TestDeletedInputOfOtherReaders(t *testing.T) {
+	suite.LongOnly(t)
+	scenarios(t, map[string]func(*fixture){
+		"before the first commit": deletedBeforeFirstCommit,
+		"new partition":           deletedInNewPartition,
+		"global table":            deletedInGlobalTable,
+		"repartition topic":       deletedInRepartitionTopic,
+	})
+}
+
+// purge deletes all records of a topic.
+func (f *fixture) purge(topic string) {
+	f.Helper()
+	ends, err := f.admin.ListEndOffsets(f.Context(), topic)
+	suite.NoError(f, err)
+	deleted, err := f.admin.DeleteRecords(f.Context(), ends.Offsets())
+	suite.NoError(f, errors.Join(err, deleted.Error()))
+}
+
+func (f *fixture) compact(topic string) {
+	f.Helper()
+	policy := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}
+	f.succeed(f.admin.AlterTopicConfigs(f.Context(), policy, topic))
+}
+
+// What was deleted before the first deployment is no loss to a stream.
+func deletedWhileDown(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	f.produce("in", "k", "old")
+	f.purge("in")
+	f.produce("in", "k", "first")
+	f.runUntil(copyTopic("in"), "out", "first")
+	f.produce("in", "k", "lost")
+	f.purge("in")
+	for range 2 {
+		f.start(copyTopic("in"), streams.Config{}).expectError("the offsets 2 to 2 of in-0")
+	}
+}
+
+// stepUntilStopped steps an engine until it fails, and expects an incompatible change.
+func (s *steppedEngine) stepUntilStopped() {
+	s.f.Helper()
+	var err error
+	s.f.await("the engine to stop", func() bool {
+		err = s.engine.Step()
+		return err != nil
+	})
+	if !errors.Is(err, streams.ErrIncompatible) {
+		s.f.Fatalf("the engine stopped with %v", err)
+	}
+}
+
+func deletedWhileLagging(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	f.produce("in", "k", "first")
+	var s steppedEngine
+	s.start(f, copyTopic("in"))
+	s.process(1)
+	for range 20 { // more than the reader fetches ahead
+		f.produce("in", "k", "lost")
+	}
+	f.purge("in")
+	s.stepUntilStopped()
+}
+
+func deletedMarkers(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	producer := f.newClient(kgo.TransactionalID("producer"))
+	commit := func(value string) {
+		suite.NoError(f, producer.BeginTransaction())
+		r := &kgo.Record{Topic: "in", Value: []byte(value)}
+		suite.NoError(f, producer.ProduceSync(f.Context(), r).FirstErr())
+		suite.NoError(f, producer.EndTransaction(f.Context(), kgo.TryCommit))
+	}
+	commit("first")
+	f.runUntil(copyTopic("in"), "out", "first")
+	f.purge("in")
+	commit("second")
+	f.runUntil(copyTopic("in"), "out", "first", "second")
+}
+
+func deletedStartOfTable(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	f.produce("in", "k", "lost")
+	f.purge("in")
+	t := streams.NewTopology("app")
+	from(t, "in").Repartition("moved", 0).ToTable("rows").
+		ToStream().To("out", streams.String, streams.String)
+	for range 2 {
+		f.start(t, streams.Config{}).expectError(`a table must be built from topic "in"`)
+	}
+	f.produce("in", "k", "again")
+	f.compact("in")
+	f.runUntil(t, "out", "again")
+}
+
+func deletedBeforeFirstCommit(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	f.produce("in", "k", "lost")
+	var s steppedEngine
+	s.start(f, copyTopic("in"))
+	s.until("the manifest", func(*engine.View) bool {
+		ends, err := f.admin.ListEndOffsets(f.Context(), "app-streams-manifest")
+		return err == nil && ends["app-streams-manifest"][0].Offset > 0
+	})
+	f.purge("in")
+	s.stepUntilStopped()
+}
+
+func deletedInNewPartition(f *fixture) {
+	f.cluster.CreateTopic("in", 1)
+	f.produce("in", "k", "first")
+	f.runUntil(copyTopic("in"), "out", "first")
+	f.succeed(f.admin.UpdatePartitions(f.Context(), 2, "in"))
+	f.produceTo("in", 1, "lost")
+	f.purge("in")
+	f.start(copyTopic("in"), streams.Config{}).expectError("the offsets 0 to 0 of in-1")
+}
+
+func deletedInGlobalTable(f *fixture) {
+	f.cluster.CreateTopic("rows", 1)
+	f.produce("rows", "k", "kept")
+	t := streams.NewTopology("app")
+	rows := streams.FromGlobalTable(t, "rows", "rows", streams.String, streams.String)
+	key := func(key, _ string) string { return key }
+	row := func(_, row string) string { return row }
+	streams.JoinGlobal(from(t, "lines"), rows, key, row).To("out", streams.String, streams.String)
+	config := streams.Config{StateDir: f.TempDir()}
+	join := func(want ...string) {
+		f.produce("lines", "k", "")
+		in := f.start(t, config)
+		f.expectValues("out", want...)
+		in.stop()
+	}
+	join("kept")
+	f.purge("rows")
+	join("kept", "kept")
+
+	const stop = `a table must be built from topic "rows"`
+	f.start(t, streams.Config{}).expectError(stop)
+	f.produce("rows", "other", "lost")
+	f.purge("rows")
+	f.start(t, config).expectError(stop)
+	f.produce("rows", "k", "again")
+	f.compact("rows")
+	join("kept", "kept", "again")
+}
+
+func deletedInRepartitionTopic(f *fixture) {
+	f.write(10)
+	in := f.start(wordCount(), streams.Config{})
+	f.expectCounts()
+	in.stop()
+	f.purge(repartition)
+	f.write(11)
+	in = f.start(wordCount(), streams.Config{})
+	f.expectCounts()
+	in.stop()
+
+	f.produce(repartition, "word", "lost")
+	f.purge(repartition)
+	f.start(wordCount(), streams.Config{}).expectError("before they were processed")
+}
