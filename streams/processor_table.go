@@ -17,7 +17,8 @@ import (
 // latest version, whatever the current time is.
 //
 // A task has only the rows of its own partition, so key is normally that of the record or timer.
-// For other keys, call [SelectKey] before [Process], or use a [GlobalTable].
+// For other keys, call [SelectKey] before [Process], or use a [GlobalTable]. The application stops
+// if it finds that the row of a key belongs to another partition.
 func (t *Table[K, V]) Get(c AnyContext, key K) (value V, found bool) {
 	return t.reader(c).get(key)
 }
@@ -63,7 +64,7 @@ func (g *GlobalTable[K, V]) declare() []*graph.Store {
 
 func (t *Table[K, V]) open(op *task.Operator) any {
 	r := openTableReader(op, &t.rows)
-	r.missed = flow.WarnOfForeignKeys(op, t.rows.Port.Node, t.rows.Codecs.Key)
+	r.missed = flow.CheckMisses(op, t.rows.Port.Node, t.rows.Codecs.Key)
 	return r
 }
 

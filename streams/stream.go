@@ -66,14 +66,13 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 // topic among them, to change the parallelism, or if the producer used another partitioner.
 //
 // Joins, and processors that share a store, need co-partitioned inputs: equal partition counts, and
-// equal keys in equal partitions. A join stops the application under every [ErrorPolicy] when the
-// keys prove that its inputs have different partitioners or key codecs. Other doubts cause a
-// warning. Processors only warn, because they need not share a key. See also
-// [Stream.AssumeCopartitioned].
+// equal keys in equal partitions. The application stops under every [ErrorPolicy] if two inputs
+// have a key in different partitions, or if a key contradicts the partitioner that the keys of
+// another input show. Tasks compare a sample of their keys, which is complete up to 64 per input
+// and partition. See also [Stream.AssumeCopartitioned].
 //
-// The proof takes some distinct keys of each input in one task: 24 with 2 partitions, 12 with 4,
-// and 6 with 16. Results before that are committed, with the warning. The remedy is to repartition
-// each input with one key codec. Stored rows do not move, so also reset the application.
+// Results before the stop are committed. The remedy is to repartition each input with one key
+// codec. Stored rows do not move, so also reset the application.
 func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] {
 	if partitions < 0 {
 		s.topology.builder.Errorf("Repartition: %d partitions; pass a positive count or 0", partitions)
@@ -84,11 +83,11 @@ func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] 
 }
 
 // AssumeCopartitioned declares that each key of the stream is in the partition of its partners, as
-// with one custom partitioner for all inputs, or with a table that is sent to every partition.
-// Later steps then neither stop, warn nor repartition a [Stream.Merge] because of its keys; if the
-// declaration is false, they miss partners silently. It holds until the stream is repartitioned,
-// and the partition counts must still be equal. For a table, call it between [From] and
-// [Stream.ToTable].
+// with a table that is sent to every partition, or a custom partitioner that differs from a known
+// one for only a few keys. Later steps then neither stop nor repartition a [Stream.Merge] because
+// of its keys; if the declaration is false, they miss partners silently. It holds until the stream
+// is repartitioned, and the partition counts must still be equal. For a table, call it between
+// [From] and [Stream.ToTable].
 func (s *Stream[K, V]) AssumeCopartitioned() *Stream[K, V] { return s.declare(graph.AssumedKind) }
 
 // ArrivalOrder gives up time order for the steps after it, including those after a repartition

@@ -19,7 +19,7 @@
 //
 // The log also records each [Incident]: a restore about which an operator must decide. And it
 // records each [Omission]: a topic that a stamp had no space for, and each [Sighting]: a
-// sampled key of merged inputs in a task, or a key of a store that a partitioner has not placed.
+// sampled key of a co-partitioned input, or a key of a store that a partitioner has not placed.
 //
 // The streams engine and the command line share this package. Read manifest.go first, then
 // reconcile.go.

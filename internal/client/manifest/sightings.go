@@ -38,7 +38,7 @@ type Sightings struct {
 // RecordSightings appends the sightings that are new and fit into their lists. It then reads those
 // of all other instances.
 func (l *Log) RecordSightings(all []Sighting) error {
-	if err := l.readAll(l.ID); err != nil {
+	if err := l.ReadAll(l.ID); err != nil {
 		return err
 	}
 	var data []byte
@@ -63,7 +63,7 @@ func (l *Log) RecordSightings(all []Sighting) error {
 			return err
 		}
 	}
-	return l.readAll(l.ID)
+	return l.ReadAll(l.ID)
 }
 
 // Sighted returns the partitions in which a list has a key, as of the last RecordSightings.
@@ -73,7 +73,7 @@ func (l *Log) Sighted(list, key uint64) []int32 {
 
 // ReadSightings refreshes the log, and returns a copy of its sightings that never changes.
 func (l *Log) ReadSightings(id ID) (*Sightings, error) {
-	err := l.readAll(id)
+	err := l.ReadAll(id)
 	s := &l.sightings
 	if s.frozen == nil {
 		s.frozen = &Sightings{partitions: maps.Clone(s.partitions), counts: maps.Clone(s.counts)}
@@ -91,8 +91,8 @@ func (s *Sightings) Count(list uint64, partition int32) int {
 	return s.counts[Sighting{List: list, Partition: partition}]
 }
 
-// readAll is Refresh, but passes no record.
-func (l *Log) readAll(id ID) error {
+// ReadAll is Refresh, but passes no record.
+func (l *Log) ReadAll(id ID) error {
 	if err := l.Refresh(id); err != nil {
 		return err
 	}
@@ -105,17 +105,22 @@ func (s *Sightings) add(value []byte) {
 	if json.Unmarshal(value, &record) != nil {
 		return
 	}
+	for data := record.Sightings; len(data) >= sightingBytes; data = data[sightingBytes:] {
+		s.Add(Sighting{List: binary.BigEndian.Uint64(data), Key: binary.BigEndian.Uint64(data[8:]),
+			Partition: int32(binary.BigEndian.Uint32(data[16:]))})
+	}
+}
+
+// Add indexes a sighting, unless it is known.
+func (s *Sightings) Add(seen Sighting) {
 	if s.partitions == nil {
 		s.partitions = map[Sighting][]int32{}
 		s.counts = map[Sighting]int{}
 	}
-	for data := record.Sightings; len(data) >= sightingBytes; data = data[sightingBytes:] {
-		seen := Sighting{List: binary.BigEndian.Uint64(data), Key: binary.BigEndian.Uint64(data[8:])}
-		partition := int32(binary.BigEndian.Uint32(data[16:]))
-		if !slices.Contains(s.partitions[seen], partition) {
-			s.partitions[seen] = append(s.partitions[seen], partition)
-			s.counts[Sighting{List: seen.List, Partition: partition}]++
-			s.frozen = nil
-		}
+	key := Sighting{List: seen.List, Key: seen.Key}
+	if !slices.Contains(s.partitions[key], seen.Partition) {
+		s.partitions[key] = append(s.partitions[key], seen.Partition)
+		s.counts[Sighting{List: seen.List, Partition: seen.Partition}]++
+		s.frozen = nil
 	}
 }

@@ -31,6 +31,9 @@ func (d *Driver) Upgrade(g *graph.Graph) error {
 			}
 		}
 	}
+	if next.manifest.Deployment != d.manifest.Deployment {
+		d.sightings = manifest.Sightings{} // unlike those of the engine, they do not end with a store
+	}
 	d.catalog, d.config.Graph = next, g
 	if err := d.start(); err != nil {
 		return err

@@ -24,6 +24,7 @@ type Config struct {
 
 // Driver holds the topics, tasks and stores of one application.
 type Driver struct {
+	sightings manifest.Sightings
 	catalog
 	config     Config // Graph and Now are the current ones
 	logs       map[string][]Entry
@@ -133,6 +134,7 @@ func (d *Driver) startTask(sub *graph.Subtopology, partition int32) (err error) 
 		Partitions: d.counts, Offsets: offsets, Policy: d.config.Policy,
 		Store:     func(spec *graph.Store) *store.Store { return d.store(spec, partition) },
 		Send:      d.append,
+		Sighted:   d.sightings.Sighted,
 		OnFailure: func(f *task.Failure) { d.failures = append(d.failures, f) },
 	})
 	if err != nil {

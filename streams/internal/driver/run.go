@@ -126,6 +126,9 @@ func (d *Driver) commit(r *runner) error {
 	if _, err := r.Flush(d.Now()); err != nil || !r.Dirty() {
 		return err
 	}
+	if err := r.ShareKeys(&d.sightings); err != nil {
+		return err
+	}
 	for _, spec := range r.sub.Stores {
 		s := d.store(spec, r.partition)
 		s.Expire()

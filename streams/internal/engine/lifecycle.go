@@ -176,6 +176,7 @@ func (e *Engine) start(t *assigned) (err error) {
 		OnFailure: e.logFailure, Warn: e.logger.warnLimited, Context: e.config.Context,
 		Limits: outputLimits{e}, Routes: e.routesOf(t),
 		AtLeastOnce: e.config.AtLeastOnce, Survey: e.surveySpellings,
+		Sighted: e.deployment.log.Sighted,
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)

@@ -11,6 +11,25 @@ func TestPlacementEvidenceEndsWithItsTopic(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){"recreated stream": recreatedStream})
 }
 
+func TestJoinOfOneKeyOnTwoInstances(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.cluster.CreateTopic("table", 2)
+	topology := streams.NewTopology("app")
+	lookUp(topology, from(topology, "lines"), "table", "out")
+	a := f.start(topology, streams.Config{})
+	b := f.start(topology, streams.Config{})
+	a.awaitTasks(1, 0)
+	b.awaitTasks(1, 0)
+	f.placeKeys("table", 0, "k")
+	f.await("the row", func() bool { return a.Metrics().Processed+b.Metrics().Processed == 1 })
+	f.placeKeys("lines", 1, "k")
+	for _, in := range []*instance{a, b} {
+		in.expectError(`the key "k" is in partition`)
+	}
+	f.start(topology, streams.Config{}).expectError(`the key "k" is in partition`)
+}
+
 // The stream's first producer has another partitioner than the table's, and its second has not.
 func recreatedStream(f *fixture) {
 	join := func(out string) *streams.Topology {

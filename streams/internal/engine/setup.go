@@ -153,7 +153,7 @@ func (e *Engine) probe() (err error) {
 		d.stale, err = e.setup().CheckConfigs(e.layout.Set)
 	}
 	if err == nil && !d.stale && d.unchecked {
-		err = d.log.Refresh(d.log.ID)
+		err = d.log.ReadAll(d.log.ID) // tasks look up their keys among the sightings
 		d.stale = d.log.Latest != d.manifest
 	}
 	d.unchecked = d.unchecked && err != nil

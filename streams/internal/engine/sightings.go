@@ -7,9 +7,10 @@ import (
 	"odradek/internal/client/manifest"
 )
 
-// shareSightings records the misplaced keys of stores for queries, and the keys of merged inputs.
-// It fails if one of the latter has reached two tasks, also on different instances. It runs before
-// each commit, and between transactions for the stored rows of a task without input.
+// shareSightings records the misplaced keys of stores for queries, and the keys of inputs that must
+// be co-partitioned. It fails if one of the latter has reached two tasks, also on different
+// instances. It runs before each commit, and between transactions for the stored rows of a task
+// without input.
 func (e *Engine) shareSightings() error {
 	var all []manifest.Sighting
 	for _, t := range e.running {
@@ -32,7 +33,7 @@ func (e *Engine) shareSightings() error {
 		for _, s := range t.strays {
 			s.Recorded()
 		}
-		if err := t.runner.CompareKeys(e.deployment.log.Sighted); err != nil {
+		if err := t.runner.CompareKeys(); err != nil {
 			return err
 		}
 	}

@@ -31,8 +31,7 @@ func KeyedRecords[K, V any](in *Port[Record[K, V]], codec Codec[K]) Keyed[K, Rec
 // Copartitioned returns the ports to which a join connects, so that its keys are checked. The type
 // placement describes the check.
 func Copartitioned[K, L, R any](left Keyed[K, L], right Keyed[K, R]) (*Port[L], *Port[R]) {
-	join := new(int)
-	return checked(left, join, "left"), checked(right, join, "right")
+	return checked(left, right.Port.Node, leftRole), checked(right, right.Port.Node, rightRole)
 }
 
 // LookingUp is Copartitioned for a join that reads its right input only through lookups.
@@ -62,14 +61,22 @@ func Sharing[K, V any](
 	return in
 }
 
-func checked[K, T any](k Keyed[K, T], group any, role string) *Port[T] {
+func checked[K, T any](k Keyed[K, T], right *graph.Node, role string) *Port[T] {
 	return intercept(k.Port, func(op *task.Operator, consume func(T)) func(T) {
-		return openChecked(k, op, group, role, consume)
+		return openChecked(k, op, joinGroup{op.Declared(), right}, role, consume)
 	})
 }
 
-// processorRole is the role of a processor's input. Those of a join are "left" and "right".
-const processorRole = "processor"
+// joinGroup identifies a join by its step and its right input, since a processor can have several.
+type joinGroup struct{ step, right *graph.Node }
+
+// The roles of an input. They are part of the names of durable variables.
+const (
+	leftRole      = "left"
+	rightRole     = "right"
+	processorRole = "processor"
+	lookupRole    = "lookup" // the keys that a processor has not found in a table
+)
 
 // placementKey identifies a placement among the values that a task's operators share.
 type placementKey[K any] struct{ group any }
@@ -93,26 +100,31 @@ func openChecked[K, T any](
 	if p == nil {
 		return consume
 	}
-	var w *witness[K]
-	if keys.merged != nil {
-		shared, _ := group.(*graph.Store)
-		w = p.watch(inputs, shared)
+	stores := keys.stores
+	shared, isShared := group.(*graph.Store)
+	if isShared {
+		stores = []*graph.Store{shared}
+	} else if keys.merged != nil {
+		stores = op.Stores()[:1]
 	}
+	if keys.merged != nil {
+		p.witness.watchRows(inputs, stores[0], isShared)
+	}
+	p.witness.watch(inputs, stores)
 	return func(item T) {
 		in := inputs[0]
 		if !sole {
 			in = currentInput(op, inputs)
 		}
-		if in != nil && !p.settled(in) {
-			if k.Key == nil {
+		switch {
+		case in == nil:
+		case k.Key == nil:
+			if !p.settled(in) {
 				p.observeRequest(in)
-			} else if key, null := k.Key(item); !null {
-				p.observe(in, key)
 			}
-		}
-		if w != nil && in != nil && in.list.wants(p.rawKey(in)) {
+		case !p.settled(in) || p.witness.wants(in.list, p.rawKey(in)):
 			if key, null := k.Key(item); !null {
-				w.add(in.list, key)
+				p.observe(in, key)
 			}
 		}
 		consume(item)
@@ -140,7 +152,8 @@ func (k *inputKeys[K]) place(
 	}
 	p := task.Shared(op, placementKey[K]{group}, func() *placement[K] {
 		p := &placement[K]{op: op, partition: op.Partition(), count: count}
-		op.OnFlush(p.warnOfDoubts)
+		p.witness = &witness[K]{placement: p}
+		op.AddWitness(p.witness)
 		return p
 	})
 	var inputs []*placedInput[K]

@@ -1,9 +1,6 @@
 package flow
 
 import (
-	"fmt"
-	"slices"
-
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )
@@ -25,26 +22,16 @@ func Keys[K, T any](k Keyed[K, T]) Keyed[K, K] {
 	}
 }
 
-// WarnOfForeignKeys returns the check for the keys that op has not found in a table, or nil if none
-// is needed. It warns once if no known partitioner puts such a key into the task's partition.
-func WarnOfForeignKeys[K any](op *task.Operator, table *graph.Node, codec Codec[K]) func(K) {
-	origins := op.Node(table).Origins()
-	count := op.PartitionCount(origins[0].Topic.Name)
-	if count < 2 || slices.ContainsFunc(origins, isAssumed) {
+// CheckMisses returns the check for the keys that op has not found in a table, or nil if none is
+// needed. They are checked like those of a join's left input, since another task may have the row.
+func CheckMisses[K any](op *task.Operator, table *graph.Node, codec Codec[K]) func(K) {
+	topic := op.Node(table).Origins()[0].Topic
+	origins := []graph.Origin{{Topic: topic, Placed: []*graph.Topic{topic}, Processed: true}}
+	keys := inputKeys[K]{codec: codec}
+	p, inputs := keys.place(op, origins, joinGroup{op.Declared(), table}, lookupRole)
+	if p == nil {
 		return nil
 	}
-	keys := NewCoder(op, "key", codec)
-	warned := false
-	return func(key K) {
-		if warned {
-			return
-		}
-		encoded := PartitionKey(codec, keys.Encode(key))
-		if evidence(0).with(encoded, op.Partition(), count, 0).candidates() == 0 {
-			warned = true
-			op.Warn("a processor has looked up a key of another partition, whose row it cannot see; "+
-				"call SelectKey before Process, or use FromGlobalTable",
-				"key", fmt.Sprintf("%.64q", encoded))
-		}
-	}
+	p.witness.watch(inputs, nil)
+	return func(key K) { p.observe(inputs[0], key) }
 }

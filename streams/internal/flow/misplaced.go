@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+
+	"odradek/internal/client/gateway"
 )
+
+const errNotCopartitioned gateway.PermanentError = "the inputs are not co-partitioned"
 
 const placementRemedy = "read each input topic with From(...).Repartition(name, 0), followed by " +
 	"ToTable for a table, and give all inputs the same key codec (WithCodecs before Repartition); " +
@@ -13,20 +17,19 @@ const placementRemedy = "read each input topic with From(...).Repartition(name, 
 	"AssumeCopartitioned on the stream of either topic instead, before ToTable and after any " +
 	"Repartition"
 
+const lookupRemedy = "a processor has looked up a key of another partition, whose row it cannot " +
+	"see; call SelectKey with that key before Process, or use FromGlobalTable. If the row is " +
+	"meant to be missed, call AssumeCopartitioned on the table's stream, before ToTable"
+
 // stop returns the error for inputs that are proven to disagree.
 func (in *placedInput[K]) stop(other *placedInput[K], finding string) error {
-	return fmt.Errorf("the inputs are not co-partitioned: %s; %s", finding, in.remedy(other))
-}
-
-func (p *placement[K]) warn(in, other *placedInput[K], finding string) {
-	p.warned = true
-	p.op.Warn("the inputs may not be co-partitioned; keys miss their partners unless all producers "+
-		"have the same partitioner, key encoding and partition count",
-		"topic", in.topics(), "other_topic", other.topics(), "finding", finding,
-		"remedy", in.remedy(other))
+	return fmt.Errorf("%w: %s; %s", errNotCopartitioned, finding, in.remedy(other))
 }
 
 func (in *placedInput[K]) remedy(other *placedInput[K]) string {
+	if in.role == lookupRole {
+		return lookupRemedy
+	}
 	if in.mergedWith(other) {
 		return mergeRemedy
 	}
@@ -48,9 +51,18 @@ func (p *placement[K]) partitionersDiffer(in, other *placedInput[K]) string {
 		p.partition, p.count, in.summary(), other.summary())
 }
 
+func describeSightings[K any](own, other sighting[K]) string {
+	place := fmt.Sprintf("is in partition %d of topic %s and", own.partition, own.list.in.topics())
+	if own.list.in.role == lookupRole {
+		place = fmt.Sprintf("is needed in partition %d, but is", own.partition)
+	}
+	return fmt.Sprintf("the key %.64q %s in partition %d of topic %s, so each task would have a part "+
+		"of its result", own.key, place, other.partition, other.list.in.topics())
+}
+
 func (in *placedInput[K]) summary() string {
-	if in.evidence.keys() == 0 && !in.certain {
-		return fmt.Sprintf("topic %s has had no keys yet", in.topics())
+	if in.role == lookupRole {
+		return "a lookup has missed" + in.finding
 	}
 	return fmt.Sprintf("the keys of topic %s were placed by %v%s",
 		in.topics(), in.candidates(), in.finding)
@@ -65,6 +77,8 @@ func (p *placement[K]) describe(in *placedInput[K], key K, stored bool) string {
 	switch decoded, ok := tryDecode(in.codec, raw); {
 	case stored && in.certain:
 		cause = "the row was stored before its input was repartitioned"
+	case in.role == lookupRole:
+		cause = "a task has only the rows of its own partition"
 	case in.Processed:
 		cause = "a processor with KeepsKey has changed the key, or " + cause
 	case ok && !stored && bytes.Equal(in.encode(decoded), own) && !bytes.Equal(in.buffer, raw):

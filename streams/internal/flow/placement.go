@@ -19,14 +19,14 @@ const encodedOffsets, encodingInterval = 1000, 61
 // placement checks that the inputs of a step have equal keys in equal partitions.
 //
 // A task sees only its own partition, so it infers the partitioner of each input from the keys that
-// it finds there. A join stops only if its two sides follow known partitioners or codecs that
-// disagree. A key that follows none proves nothing: it may be a stale copy, or be sent to every
-// partition, or both sides may have one custom partitioner. The task then warns.
+// it finds there. Once an input has established a known partitioner, a key of another input stops
+// the task if that partitioner would put it elsewhere. Too few keys, or a custom partitioner,
+// establish nothing. The witness covers those by comparing the keys of all tasks.
 type placement[K any] struct {
 	op               *task.Operator
 	partition, count int32
 	inputs           []*placedInput[K]
-	warned           bool
+	witness          *witness[K]
 }
 
 // placedInput is one origin of one input.
@@ -45,7 +45,7 @@ type placedInput[K any] struct {
 	buffer    []byte
 	// merged is the stream in which this origin is merged with others, unless it is a side of a join.
 	merged *graph.Node
-	list   *keyList[K] // nil without a witness
+	list   *keyList[K]
 
 	spelled       Spelled // nil unless the codec has several spellings
 	spellsAsCodec bool    // the producer has written an ambiguous key as the codec does
@@ -99,15 +99,16 @@ func (p *placement[K]) settled(in *placedInput[K]) bool {
 // observe checks a key of an input.
 func (p *placement[K]) observe(in *placedInput[K], key K) {
 	p.sample()
+	p.checkSpelling(in, key) // first, because its error is more specific
 	p.learn(in, key, false)
 	p.review(in)
-	p.checkSpelling(in, key)
+	p.witness.add(in.list, key)
 }
 
 // checkSpelling stops a join if a producer's spelling has put a key into this partition, while the
 // library or a producer with the codec's spelling puts its partners into another.
 func (p *placement[K]) checkSpelling(in *placedInput[K], key K) {
-	if in.certain || in.spelled == nil {
+	if in.certain || in.spelled == nil || in.role == lookupRole {
 		return
 	}
 	read := p.op.Step().Record.Key
@@ -116,7 +117,7 @@ func (p *placement[K]) checkSpelling(in *placedInput[K], key K) {
 	}
 	for _, other := range p.inputs {
 		known := other.certain || (other.spellsAsCodec && other.established())
-		if other.spelled == nil || !known || in.role == other.role {
+		if other.spelled == nil || !known || in.role == other.role || !in.joins(other) {
 			continue
 		}
 		theirs := other.encode(key)
@@ -147,7 +148,7 @@ func (p *placement[K]) sample() {
 	}
 }
 
-// learn adds a key to the evidence of an input, and compares its encodings.
+// learn adds a key to the evidence of an input, and compares it with that of the others.
 func (p *placement[K]) learn(in *placedInput[K], key K, stored bool) {
 	encoded, before := in.encode(key), *in.evidence
 	if encoded == nil {
@@ -158,28 +159,46 @@ func (p *placement[K]) learn(in *placedInput[K], key K, stored bool) {
 		in.finding = p.describe(in, key, stored)
 	}
 	for _, other := range p.inputs {
-		if other.codecName != in.codecName && in.joins(other) {
-			p.compareCodecs(in, other, key, stored)
+		// The rows beyond the sample may still rule out the partitioner that stored keys suggest.
+		conclusive := !stored || in.certain || other.certain
+		if conclusive && in.joins(other) && other.established() {
+			p.compare(in, other, key)
 		}
 	}
 }
 
-// compareCodecs stops the task or warns if the codec of other moves a key of in out of this
-// partition. A stored key never stops it, because later rows may still rule out the partitioner.
-func (p *placement[K]) compareCodecs(in, other *placedInput[K], key K, stored bool) {
-	own, theirs := in.encode(key), other.encode(key)
-	if theirs == nil || bytes.Equal(own, theirs) ||
-		other.candidates().partition(theirs, p.count) == p.partition {
+// compare stops the task if the partitioner and the codec of other would put a key of in elsewhere.
+func (p *placement[K]) compare(in, other *placedInput[K], key K) {
+	theirs := other.encode(key)
+	if theirs == nil || p.fits(other, theirs) {
 		return
 	}
-	if !stored && in.proves(other) {
+	if own := in.encode(key); !bytes.Equal(own, theirs) {
 		p.op.Stop(in.stop(other, p.codecsDiffer(in, other, own, theirs)))
-	} else if !p.warned {
-		p.warn(in, other, p.codecsDiffer(in, other, own, theirs))
+	}
+	if !p.maySpellAlike(in, other, theirs) {
+		p.op.Stop(in.stop(other, p.partitionersDiffer(in, other)))
 	}
 }
 
-// review stops the task if in and an input on the other side follow different partitioners.
+// maySpellAlike reports whether the current key of in is here only because its producer spells it
+// differently from the codec, as that of other may too. The earlier keys of other rule that out for
+// the spaces and the field order of JSON, but not for escapes.
+func (p *placement[K]) maySpellAlike(in, other *placedInput[K], encoded []byte) bool {
+	if other.certain || in.certain {
+		return false
+	}
+	raw := p.op.Step().Record.Key
+	escapes := bytes.IndexByte(raw, '\\') >= 0 || bytes.IndexByte(encoded, '\\') >= 0
+	return !in.Processed && p.fits(other, raw) && (escapes || !in.json)
+}
+
+// fits reports whether a partitioner that can have placed the keys of in puts a key into this task.
+func (p *placement[K]) fits(in *placedInput[K], encoded []byte) bool {
+	return in.evidence.with(encoded, p.partition, p.count, 0).candidates() != 0
+}
+
+// review stops the task if the earlier keys of in and of another input prove two partitioners.
 func (p *placement[K]) review(in *placedInput[K]) {
 	for _, other := range p.inputs {
 		if in.candidates()&other.candidates() == 0 && in.proves(other) {
@@ -189,63 +208,33 @@ func (p *placement[K]) review(in *placedInput[K]) {
 	in.reviewed = *in.evidence
 }
 
-// warnOfDoubts warns of an input that does not follow murmur2, unless the keys of the other side
-// confirm that it has the same partitioner. It runs before each commit rather than for each key, so
-// that the other side has had a chance to do so.
-func (p *placement[K]) warnOfDoubts() {
-	for _, in := range p.inputs {
-		if !p.warned && in.candidates()&murmur2 == 0 {
-			if other := p.unconfirmed(in); other != nil {
-				p.warn(in, other, p.partitionersDiffer(in, other))
-			}
-		}
-	}
-}
-
-// unconfirmed returns an input that may have another partitioner than in, or nil. It ignores an
-// origin without keys if another one confirms, since the table of an earlier join never has any.
-func (p *placement[K]) unconfirmed(in *placedInput[K]) (silent *placedInput[K]) {
-	confirmed := false
-	for _, other := range p.inputs {
-		switch {
-		case !in.joins(other):
-		case other.evidence.keys() == 0:
-			silent = other
-		case in.candidates() == 0 || in.candidates() != other.candidates():
-			return other
-		default:
-			confirmed = true
-		}
-	}
-	if confirmed {
-		return nil
-	}
-	return silent
-}
-
 // joins reports whether the keys of in look for partners among those of other.
 func (in *placedInput[K]) joins(other *placedInput[K]) bool {
-	return in.role != other.role || in.role == processorRole && in.Topic != other.Topic
+	if in.role == lookupRole || other.role == lookupRole {
+		return in.role == rightRole || other.role == rightRole
+	}
+	return in.role != other.role || (in.role == processorRole && in.Topic != other.Topic)
 }
 
-// proves reports whether a disagreement of two inputs is a fault. It never is for separate
-// processors, which may share a store without sharing any key. In a merged stream, every key that
-// contradicts the partitioner of another topic gets a second row.
+// proves reports whether it is a fault that no known partitioner fits the earlier keys of both
+// inputs. In a merged stream, every key that contradicts the partitioner of another topic gets a
+// second row. In a join, it may be the exception of a partitioner that both sides share.
 func (in *placedInput[K]) proves(other *placedInput[K]) bool {
 	if in.mergedWith(other) {
 		haveKeys := in.evidence.keys() > 0 && other.evidence.keys() > 0
 		return haveKeys && (in.established() || other.established())
 	}
-	return in.role != other.role && in.established() && other.established()
+	return in.joins(other) && in.established() && other.established()
 }
 
 func (in *placedInput[K]) mergedWith(other *placedInput[K]) bool {
 	return in.merged != nil && in.merged == other.merged && in != other
 }
 
-// established reports whether a known partitioner has placed too many keys for a coincidence.
+// established reports whether the library places the keys, or a known partitioner has placed too
+// many for a coincidence.
 func (in *placedInput[K]) established() bool {
-	return in.evidence.keys() >= in.keysMin && in.candidates() != 0
+	return (in.certain || in.evidence.keys() >= in.keysMin) && in.candidates() != 0
 }
 
 func (in *placedInput[K]) candidates() partitioners { return in.evidence.candidates() }

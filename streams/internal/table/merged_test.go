@@ -90,7 +90,7 @@ func TestMergedTopicsMayHaveAnyPartitioners(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			for _, other := range []producer{java("%d"), librdkafka(), modulo()} {
 				n := newNetwork(t, merging(kind, asProduced), placedPartitions)
-				n.expectJoined(n.produceBoth(java("%d"), other), false)
+				n.expectJoined(n.produceBoth(java("%d"), other))
 			}
 		})
 	}
@@ -102,7 +102,7 @@ func TestMergedTopicsThatAreReadDirectlyNeedOnePartitioner(t *testing.T) {
 		expectStop(t, n.produceBoth(java("%d"), other), "Repartition after the Merge")
 	}
 	n := newNetwork(t, merging("processor", asProduced), placedPartitions)
-	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
+	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()))
 }
 
 func TestMergeTopicExistsOnlyIfNeeded(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
@@ -17,13 +18,14 @@ import (
 // network runs the tasks of a topology. Unlike the driver, it lets a test choose the partition of
 // each input record and the order in which the tasks read their inputs.
 type network struct {
-	t        streamstest.T
-	tasks    []*task.Task
-	stores   map[gateway.TopicPartition]*store.Store // by changelog
-	queues   map[gateway.TopicPartition][]gateway.Record
-	ends     map[gateway.TopicPartition]int64
-	out      rows // the latest values of the topic "out"
-	warnings []string
+	t         streamstest.T
+	tasks     []*task.Task
+	stores    map[gateway.TopicPartition]*store.Store // by changelog
+	queues    map[gateway.TopicPartition][]gateway.Record
+	ends      map[gateway.TopicPartition]int64
+	out       rows // the latest values of the topic "out"
+	warnings  []string
+	sightings manifest.Sightings
 }
 
 func newNetwork(t streamstest.T, topology *streams.Topology, partitions int32) *network {
@@ -61,6 +63,7 @@ func (n *network) deploy(topology *streams.Topology, partitions int32, offsets [
 				Graph: g, Subtopology: sub.ID, Partition: p, Partitions: counts, Offsets: offsets,
 				Store: func(s *graph.Store) *store.Store { return n.store(s.Changelog, p) },
 				Send:  n.send, Policy: task.Policy{Skip: true},
+				Sighted: n.sightings.Sighted,
 				Warn: func(message string, args ...any) {
 					n.warnings = append(n.warnings, fmt.Sprintln(message, args))
 				},
@@ -117,13 +120,17 @@ func (n *network) step(choose func(queues int) int) (bool, error) {
 	return err == nil, err
 }
 
-// drain processes all records, and returns the error that stops a task.
-func (n *network) drain() error {
-	for {
-		if more, err := n.step(func(int) int { return 0 }); !more {
-			return err
+// drain processes all records and compares their keys. It returns the error that stops a task.
+func (n *network) drain() (err error) {
+	for more := true; more; {
+		more, err = n.step(func(int) int { return 0 })
+	}
+	for _, t := range n.tasks {
+		if err == nil {
+			err = t.ShareKeys(&n.sightings)
 		}
 	}
+	return err
 }
 
 // flush does what precedes a commit.

@@ -1,10 +1,12 @@
 package table_test
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"hash/fnv"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -124,18 +126,24 @@ func readTable[K any](
 	})
 }
 
-func TestProcessorWarnsOfKeysOfOtherPartitions(t *testing.T) {
-	for _, suffix := range []string{"", "-other"} {
-		for _, p := range []producer{java("%d"), librdkafka()} {
-			topology := streams.NewTopology("app")
-			rows := textStream(topology, "r").ToTable("r")
-			readTable(textStream(topology, "l"), rows, func(key string) string { return key + suffix })
-			n := newNetwork(t, topology, placedPartitions)
-			suite.NoError(t, n.produce("l", p))
-			warned := strings.Contains(fmt.Sprint(n.warnings), "a key of another partition")
-			if warned != (suffix != "") || len(n.warnings) > placedPartitions {
-				t.Errorf("with the suffix %q, the warnings are %q", suffix, n.warnings)
+func TestProcessorStopsAtKeysOfOtherPartitions(t *testing.T) {
+	for name, p := range map[string]producer{
+		"Java": java("%d"), "librdkafka": librdkafka(), "custom": modulo(),
+	} {
+		for _, keys := range []int{8, placedKeys} {
+			run := func(keyOf func(string) string) error {
+				topology := streams.NewTopology("app")
+				readTable(textStream(topology, "l"), textStream(topology, "r").ToTable("r"), keyOf)
+				n := newNetwork(t, topology, placedPartitions)
+				n.write("r", p, 0, keys)
+				suite.NoError(t, n.drain())
+				n.write("l", p, 0, 2*keys) // half of them have no row
+				return n.drain()
 			}
+			if err := run(func(key string) string { return key }); err != nil {
+				t.Errorf("%s, %d keys: looking up the record's key fails: %v", name, keys, err)
+			}
+			expectStop(t, run(func(string) string { return "1" }), "SelectKey", "FromGlobalTable")
 		}
 	}
 }
@@ -158,22 +166,10 @@ func (n *network) produceBoth(l, r producer) error {
 	return n.produce("l", l)
 }
 
-func (n *network) expectJoined(err error, warns bool) {
+func (n *network) expectJoined(err error) {
 	n.t.Helper()
-	if n.flush(); err != nil || len(n.out) != placedKeys || warns != (len(n.warnings) > 0) ||
-		len(n.warnings) > placedPartitions {
-		n.t.Fatalf("%d of %d keys are joined; error %v; warnings %q",
-			len(n.out), placedKeys, err, n.warnings)
-	}
-}
-
-func (n *network) expectWarning(err error, parts ...string) {
-	suite.NoError(n.t, err)
-	n.flush()
-	for _, part := range append(parts, "may not be co-partitioned", "AssumeCopartitioned") {
-		if !strings.Contains(fmt.Sprint(n.warnings), part) {
-			n.t.Fatalf("the warnings are %q, want %q", n.warnings, part)
-		}
+	if n.flush(); err != nil || len(n.out) != placedKeys {
+		n.t.Fatalf("%d of %d keys are joined; error %v", len(n.out), placedKeys, err)
 	}
 }
 
@@ -194,29 +190,22 @@ func joinKinds() []string {
 func TestDifferentPartitionersAreFoundInEveryJoinUntilRepartitioned(t *testing.T) {
 	for _, kind := range joinKinds() {
 		for name, c := range map[string]struct {
-			l, r  producer
-			stops bool
-			want  string
+			l, r producer
+			want string
 		}{
-			"librdkafka": {java("%d"), librdkafka(), true, "CRC-32"},
-			"Sarama":     {java("%d"), sarama(), true, "FNV-1a"},
-			"neither":    {librdkafka(), sarama(), true, "FNV-1a"},
-			"custom":     {java("%d"), modulo(), false, "murmur2 selects partition"},
-			"grown":      {java("%d"), placing("%d", byMurmur2, 3), false, "fewer partitions"},
+			"librdkafka": {java("%d"), librdkafka(), "CRC-32"},
+			"Sarama":     {java("%d"), sarama(), "FNV-1a"},
+			"neither":    {librdkafka(), sarama(), "FNV-1a"},
+			"custom":     {java("%d"), modulo(), "partition"},
+			"grown":      {java("%d"), placing("%d", byMurmur2, 3), "partition"},
 		} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				n := newNetwork(t, joined(kind, asProduced), placedPartitions)
-				if err := n.produceBoth(c.l, c.r); c.stops {
-					expectStop(t, err, "topic r ", "Repartition", c.want)
-					n.deploy(joined(kind, asProduced), placedPartitions, n.offsets())
-					expectStop(t, n.drain())
-					n.deploy(joined(kind, assumed), placedPartitions, n.offsets())
-					suite.NoError(n.t, n.drain())
-				} else {
-					n.expectWarning(err, "topic r ", "Repartition", c.want)
-				}
+				expectStop(t, n.produceBoth(c.l, c.r), "topic r", "Repartition", c.want)
+				n.deploy(joined(kind, assumed), placedPartitions, n.offsets())
+				suite.NoError(n.t, n.drain())
 				n = newNetwork(t, joined(kind, repartitioned), placedPartitions)
-				n.expectJoined(n.produceBoth(c.l, c.r), false)
+				n.expectJoined(n.produceBoth(c.l, c.r))
 			})
 		}
 	}
@@ -232,21 +221,49 @@ func TestFewKeysNeverMissTheirPartnersSilently(t *testing.T) {
 			}
 			for l := range producers {
 				for r := range producers {
-					for _, keys := range []int{5, 20} {
+					for _, keys := range []int{1, 5, 20} {
 						topology := streams.NewTopology("app")
 						joinTopics(topology, kind, numbers(topology, "l", l), numbers(topology, "r", r))
 						n, first := newNetwork(t, topology, count), 100*keys*int(count)
 						n.write("r", producers[r], first, first+keys)
-						suite.NoError(n.t, n.drain())
-						n.write("l", producers[l], first, first+keys)
 						err := n.drain()
-						if n.flush(); err == nil && len(n.out) < keys && len(n.warnings) == 0 {
-							t.Errorf("%s, %s and %s, %d partitions: %d of %d keys are joined",
-								kind, l, r, count, len(n.out), keys)
+						n.write("l", producers[l], first, first+keys)
+						err = cmp.Or(err, n.drain())
+						n.flush()
+						alike := l == r && kind != "foreign key"
+						if (err == nil && len(n.out) < keys) || (err != nil && alike) {
+							t.Errorf("%s, %s and %s, %d partitions: %d of %d keys are joined; error %v",
+								kind, l, r, count, len(n.out), keys, err)
 						}
 					}
 				}
 			}
+		}
+	}
+}
+
+// Neither sample has the keys that the inputs share, unless it is that of the small input.
+func TestFewKeysMeetManyKeys(t *testing.T) {
+	const many = 4000
+	for name, c := range map[string]struct{ large, small producer }{
+		"known, custom": {java("%d"), modulo()},
+		"known, known":  {librdkafka(), java("%d")},
+	} {
+		for _, smallFirst := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/", smallFirst), func(t *testing.T) {
+				n := newNetwork(t, joined("tables", asProduced), placedPartitions)
+				writes := []func(){
+					func() { n.write("l", c.large, 0, many) },
+					func() { n.write("r", c.small, many-5, many) },
+				}
+				if smallFirst {
+					slices.Reverse(writes)
+				}
+				writes[0]()
+				suite.NoError(t, n.drain())
+				writes[1]()
+				expectStop(t, n.drain())
+			})
 		}
 	}
 }
@@ -265,35 +282,23 @@ func longKeys(count int32) producer {
 	}
 }
 
-func TestCorrectProgramsWithUnusualPlacementsKeepWorking(t *testing.T) {
-	mostlyJava := func(id int) ([]byte, int32) {
-		if id < placedKeys-20 {
-			return java("%d")(id)
-		}
-		return fixed("%d", 0)(id)
-	}
-	for name, c := range map[string]struct {
-		l producer
-		r []producer
-	}{
-		"stale copies": {java("%d"), []producer{placing("%d", byMurmur2, 3), java("%d")}},
-		"new producer": {java("%d"), []producer{librdkafka(), java("%d")}},
-		"every partition": {java("%d"),
-			[]producer{fixed("%d", 0), fixed("%d", 1), fixed("%d", 2), fixed("%d", 3)}},
-		"mostly murmur2": {mostlyJava, []producer{mostlyJava}},
+func TestCopiesOfARowNeedADeclaration(t *testing.T) {
+	for name, copies := range map[string][]producer{
+		"stale copies":    {placing("%d", byMurmur2, 3), java("%d")},
+		"new producer":    {librdkafka(), java("%d")},
+		"every partition": {fixed("%d", 0), fixed("%d", 1), fixed("%d", 2), fixed("%d", 3)},
 	} {
 		for _, kind := range joinKinds() {
-			if kind == "foreign key" && name == "mostly murmur2" {
-				continue
-			}
 			t.Run(name+"/"+kind, func(t *testing.T) {
-				for i, read := range []func(string, *textRecords) *textRecords{asProduced, assumed} {
-					n := newNetwork(t, joined(kind, read), placedPartitions)
-					for _, p := range c.r {
-						suite.NoError(n.t, n.produce("r", p))
+				run := func(n *network) (err error) {
+					for _, p := range copies {
+						err = cmp.Or(err, n.produce("r", p))
 					}
-					n.expectJoined(n.produce("l", c.l), i == 0)
+					return cmp.Or(err, n.produce("l", java("%d")))
 				}
+				expectStop(t, run(newNetwork(t, joined(kind, asProduced), placedPartitions)))
+				n := newNetwork(t, joined(kind, assumed), placedPartitions)
+				n.expectJoined(run(n))
 			})
 		}
 	}
@@ -307,20 +312,27 @@ func TestJoinOfManyTopicsFitsTheOffsetMetadata(t *testing.T) {
 	}
 	joinTopics(topology, "stream-table", l, textStream(topology, "r"))
 	n := newNetwork(t, topology, 2)
-	n.expectJoined(n.produceBoth(placing("%d", byMurmur2, 2), placing("%d", byMurmur2, 2)), false)
+	n.expectJoined(n.produceBoth(placing("%d", byMurmur2, 2), placing("%d", byMurmur2, 2)))
 }
 
 func TestEqualPartitionersKeepWorking(t *testing.T) {
+	mostlyJava := func(id int) ([]byte, int32) {
+		if id < placedKeys-20 {
+			return java("%d")(id)
+		}
+		return fixed("%d", 0)(id)
+	}
 	for _, kind := range joinKinds() {
 		for name, p := range map[string]producer{
 			"Java": java("%d"), "librdkafka": librdkafka(), "Sarama": sarama(), "custom": modulo(),
+			"mostly Java": mostlyJava,
 		} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				n := newNetwork(t, joined(kind, asProduced), placedPartitions)
 				if kind == "foreign key" { // its left table may have any partitioner
-					n.expectJoined(n.produceBoth(p, java("%d")), false)
+					n.expectJoined(n.produceBoth(p, java("%d")))
 				} else {
-					n.expectJoined(n.produceBoth(p, p), name == "custom")
+					n.expectJoined(n.produceBoth(p, p))
 				}
 			})
 		}
@@ -336,8 +348,8 @@ func TestRowsThatWereStoredWithoutTheCheckAreFound(t *testing.T) {
 			suite.NoError(n.t, n.produce("r", librdkafka()))
 			n.deploy(joined(kind, asProduced), placedPartitions, nil)
 			expectStop(t, n.produce("l", java("%d")), "CRC-32")
-			n.deploy(joined(kind, repartitioned), placedPartitions, n.offsets())
-			n.expectWarning(n.drain(), "stored before its input was repartitioned", "reset")
+			n.deploy(joined(kind, repartitioned), placedPartitions, nil)
+			expectStop(t, n.drain(), "stored before its input was repartitioned", "reset")
 		})
 	}
 }
@@ -347,6 +359,8 @@ func TestEvidenceSurvivesARestart(t *testing.T) {
 	suite.NoError(n.t, n.produce("r", librdkafka()))
 	n.deploy(joined("streams", asProduced), placedPartitions, n.offsets())
 	expectStop(t, n.produce("l", java("%d")), "CRC-32")
+	n.deploy(joined("streams", asProduced), placedPartitions, n.offsets())
+	expectStop(t, n.drain(), "CRC-32")
 }
 
 func TestProcessorThatChangesKeysDespiteKeepsKeyIsFound(t *testing.T) {
@@ -364,7 +378,7 @@ func TestProcessorThatChangesKeysDespiteKeepsKeyIsFound(t *testing.T) {
 		})
 	}
 	n := newNetwork(t, joined("stream-table", lying), placedPartitions)
-	n.expectWarning(n.produceBoth(java("%d"), java("%d")), "remove KeepsKey")
+	expectStop(t, n.produceBoth(java("%d"), java("%d")), "remove KeepsKey")
 }
 
 func lookingUp[K any](left, right streams.Codec[K], repartition bool) *streams.Topology {
@@ -388,19 +402,15 @@ func TestDifferentKeyEncodingsAreFoundUntilRepartitioned(t *testing.T) {
 		"whitespace": {func(r bool) *streams.Topology { return lookingUp(json, json, r) },
 			java(`{"A": %d, "B": 0}`), java(`{"A":%d,"B":0}`), "the producer wrote the key as"},
 		"field order": {func(r bool) *streams.Topology { return lookingUp(json, json, r) },
-			java(`{"A":%d,"B":0}`), java(`{"B":0,"A":%d}`), "spells keys differently"},
+			java(`{"A":%d,"B":0}`), java(`{"B":0,"A":%d}`), "topic r"},
 		"codec": {func(r bool) *streams.Topology { return lookingUp(streams.Decimal, streams.Int64, r) },
 			java("%d"), longKeys(placedPartitions), "the key codecs differ"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t, c.topology(false), placedPartitions)
-			if err := n.produceBoth(c.l, c.r); name == "codec" {
-				expectStop(t, err, c.want)
-			} else {
-				n.expectWarning(err, c.want)
-			}
+			expectStop(t, n.produceBoth(c.l, c.r), c.want)
 			n = newNetwork(t, c.topology(true), placedPartitions)
-			n.expectJoined(n.produceBoth(c.l, c.r), false)
+			n.expectJoined(n.produceBoth(c.l, c.r))
 		})
 	}
 }
@@ -411,10 +421,10 @@ func TestProducerThatChangesLaterIsFound(t *testing.T) {
 	elsewhere := fixed(`{"A":%d,"B":0}`, 0)
 	for _, later := range []producer{java(`{"A": %d,"B":0}`), java(`{"B":0,"A":%d}`), elsewhere} {
 		n := newNetwork(t, lookingUp(json, json, false), placedPartitions)
-		n.expectJoined(n.produceBoth(usual, usual), false)
+		n.expectJoined(n.produceBoth(usual, usual))
 		n.write("l", usual, 0, 5000) // beyond the offsets whose keys are always encoded
 		n.write("l", later, 0, 1000)
-		n.expectWarning(n.drain(), "topic l ")
+		expectStop(t, n.drain(), "topic l ")
 	}
 }
 
@@ -428,8 +438,13 @@ func TestEqualSpellingsKeepWorking(t *testing.T) {
 	}
 	for _, p := range []producer{java(` "%d"`), unescaped} {
 		n := newNetwork(t, lookingUp(json, json, false), placedPartitions)
-		n.expectJoined(n.produceBoth(p, p), true)
+		n.expectJoined(n.produceBoth(p, p))
 	}
+	// One input has the first key that the codec escapes.
+	n := newNetwork(t, lookingUp(json, json, false), placedPartitions)
+	n.write("r", unescaped, 0, placedKeys-10)
+	suite.NoError(t, n.drain())
+	suite.NoError(t, n.produce("l", unescaped))
 }
 
 func BenchmarkStreamTableJoin(b *testing.B) {

@@ -3,6 +3,7 @@ package table_test
 import (
 	"testing"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 
@@ -28,8 +29,16 @@ func sharing() *streams.Topology {
 }
 
 func TestProcessorsThatShareAStoreNeedOnePartitioner(t *testing.T) {
-	n := newNetwork(t, sharing(), placedPartitions)
-	n.expectWarning(n.produceBoth(java("%d"), librdkafka()), "CRC-32")
-	n = newNetwork(t, sharing(), placedPartitions)
-	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
+	for _, keys := range []int{5, placedKeys} {
+		run := func(l, r producer) error {
+			n := newNetwork(t, sharing(), placedPartitions)
+			n.write("l", l, 0, keys)
+			n.write("r", r, 0, keys)
+			return n.drain()
+		}
+		for _, other := range []producer{librdkafka(), modulo()} {
+			expectStop(t, run(java("%d"), other), "Repartition")
+			suite.NoError(t, run(other, other))
+		}
+	}
 }

@@ -50,6 +50,8 @@ type Config struct {
 	Limits  Limits
 	Routes  Routes
 	Survey  Survey // may be nil
+	// Sighted, if set, returns the partitions in which tasks have recorded a key; see Witness.
+	Sighted func(list, key uint64) []int32
 }
 
 // Task is used by one goroutine. After an aborted transaction, create a new one.

@@ -9,8 +9,8 @@ import (
 type Witness interface {
 	// Pending returns the keys that have not been compared yet.
 	Pending() []manifest.Sighting
-	// Compare fails if another task has a pending key. The function sighted is manifest.Log.Sighted.
-	Compare(sighted func(list, key uint64) []int32) error
+	// Compare fails if another task has a pending key.
+	Compare() error
 }
 
 type witness struct {
@@ -21,6 +21,14 @@ type witness struct {
 // AddWitness has the operator's keys compared before each commit.
 func (o *Operator) AddWitness(w Witness) {
 	o.task.witnesses = append(o.task.witnesses, witness{w, o})
+}
+
+// Sighted returns the partitions in which a list has a key; see Config.Sighted.
+func (o *Operator) Sighted(list, key uint64) []int32 {
+	if sighted := o.task.config.Sighted; sighted != nil {
+		return sighted(list, key)
+	}
+	return nil
 }
 
 // Stores returns the stores of the operator's node.
@@ -40,11 +48,24 @@ func (t *Task) Sightings() (all []manifest.Sighting, err error) {
 }
 
 // CompareKeys fails if a key has reached another task too. The task must then not commit.
-func (t *Task) CompareKeys(sighted func(list, key uint64) []int32) error {
+func (t *Task) CompareKeys() error {
 	for _, w := range t.witnesses {
-		if err := w.Compare(sighted); err != nil {
+		if err := w.Compare(); err != nil {
 			return w.op.locate(err)
 		}
 	}
 	return nil
+}
+
+// ShareKeys records the Sightings in memory and calls CompareKeys. It serves a runner that has all
+// tasks, and whose Config.Sighted reads all.
+func (t *Task) ShareKeys(all *manifest.Sightings) error {
+	pending, err := t.Sightings()
+	if err != nil {
+		return err
+	}
+	for _, s := range pending {
+		all.Add(s)
+	}
+	return t.CompareKeys()
 }
