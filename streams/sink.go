@@ -1,14 +1,26 @@
 package streams
 
-import "odradek/streams/internal/flow"
+import (
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+)
 
 // To writes the stream to a topic. Keys are partitioned as by Java's producer. A record with a
 // null key keeps the number of its input partition, modulo the topic's partition count.
 //
 // A missing topic is created. It is compacted if the topology reads it as a table, or writes only
 // the updates of tables without windows to it.
+//
+// Time order does not extend to a [From] of the same topic, so [App.Run] rejects a new step that
+// would depend on it. Use [Stream.Repartition], or call [Stream.ArrivalOrder] after that From.
 func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
-	flow.Sink(s.port, s.topology.builder.Topic(topic), givenCodecs(s.topology, "To", key, value))
+	flow.Sink(s.port, s.output(topic), givenCodecs(s.topology, "To", key, value))
+}
+
+func (s *Stream[K, V]) output(topic string) *graph.Topic {
+	t := s.topology.builder.Topic(topic)
+	t.Rekeyed = t.Rekeyed || s.rekeyed
+	return t
 }
 
 // Destination selects the topic and the partition of each record for [Stream.ToWith]. Set either
@@ -43,7 +55,7 @@ func (s *Stream[K, V]) ToWith(to Destination[K, V], key Codec[K], value Codec[V]
 	case to.TopicFor != nil:
 		target.TopicFor = func(r flow.Record[K, V]) string { return to.TopicFor(publicRecord(r)) }
 	default:
-		target.Topic = s.topology.builder.Topic(to.Topic)
+		target.Topic = s.output(to.Topic)
 	}
 	flow.SinkTo(s.port, target, givenCodecs(s.topology, "ToWith", key, value))
 }

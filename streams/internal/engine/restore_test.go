@@ -69,8 +69,8 @@ func topicsOfTables(f *fixture) {
 	streams.MapValues(counts, func(int64) string { return "" }).To("rows", text, text)
 	streams.SelectKey(counts, func(string, int64) string { return "" }).
 		To("rekeyed", text, streams.Decimal)
-	streams.WindowedBy(lines.GroupByKey(), streams.TumblingWindows(time.Hour)).Count("hourly").
-		ToStream().To("windows", streams.TimeWindowed(text, time.Hour), streams.Decimal)
+	streams.WindowedBy(lines.GroupByKey(), streams.TumblingWindows(time.Hour).Grace(0)).
+		Count("hourly").ToStream().To("windows", streams.TimeWindowed(text, time.Hour), streams.Decimal)
 	f.start(t, streams.Config{}).awaitLog("recorded the topology")
 	for topic, want := range map[string]string{"global": "compact 0", "table": "compact 0",
 		"both": "compact 604800000", "stream": "delete 0", "theirs": "delete 0",

@@ -87,6 +87,8 @@ type Topic struct {
 	Format manifest.Format
 	// Relays is set for a relay topic, to its input.
 	Relays *Topic
+	// Rekeyed is set for an output whose keys a step may have changed within the writing task.
+	Rekeyed bool
 
 	label       string            // the name of a repartition topic in the user's code
 	matches     func(string) bool // set if Name is a pattern

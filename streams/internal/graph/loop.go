@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,10 +60,7 @@ func (g *Graph) Unsplit() *Graph {
 // The engine and package streamstest both call it, so that a test accepts no more than production.
 func (g *Graph) Deploy(deployed *manifest.Topology) (*Graph, error) {
 	g = g.Continuing(deployed)
-	if err := g.checkGrace(deployed); err != nil {
-		return g, err
-	}
-	return g, g.CheckLoops(deployed)
+	return g, cmp.Or(g.checkGrace(deployed), g.checkOwnInputs(deployed), g.CheckLoops(deployed))
 }
 
 // CheckLoops rejects loops that are not deployed yet, unless the user has accepted them.

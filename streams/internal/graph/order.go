@@ -213,9 +213,10 @@ func (g *Graph) followsResponses(t *Topic) bool {
 
 // isTimed reports whether the result of n can depend on stream time, which any input advances.
 func (n *Node) isTimed() bool {
-	expires := func(s *Store) bool { return s.TTLMillis > 0 || s.Format.Kind != manifest.KeyValue }
-	return n.Kind == "Process" || slices.ContainsFunc(n.Stores, expires)
+	return n.Kind == "Process" || slices.ContainsFunc(n.Stores, (*Store).isTimed)
 }
+
+func (s *Store) isTimed() bool { return s.TTLMillis > 0 || s.Format.Kind != manifest.KeyValue }
 
 func (g *Graph) causes(cause, effect *Topic) bool {
 	return slices.ContainsFunc(g.order.feeders[effect],

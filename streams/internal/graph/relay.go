@@ -54,12 +54,12 @@ func (b *Builder) SetMerging(store string, keyCodec any) {
 	b.merging = append(b.merging, mergingStore{store, keyCodec})
 }
 
-// HasVariants reports whether the result of Continuing can depend on the deployed topology.
+// HasVariants reports whether the result of Deploy can depend on the deployed topology.
 func (g *Graph) HasVariants() bool {
 	splits := func(t *Topic) bool { return t.splits }
 	hidesLoops := func(n *Node) bool { return n.Kind == ArrivalKind }
 	return len(g.declared.merging) > 0 || slices.ContainsFunc(g.Topics, splits) ||
-		slices.ContainsFunc(g.nodes, hidesLoops) || len(g.loops()) > 0
+		slices.ContainsFunc(g.nodes, hidesLoops) || len(g.loops()) > 0 || len(g.ownInputs()) > 0
 }
 
 // inputsOfStore returns the topics that feed the step that writes the named store.
