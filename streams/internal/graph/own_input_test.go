@@ -13,7 +13,6 @@ import (
 )
 
 func TestStepsAfterAnOwnInput(t *testing.T) {
-	type stream = *streams.Stream[string, string]
 	text := streams.String
 	first := func(a, _ string) string { return a }
 	same := func(s stream) stream { return s }

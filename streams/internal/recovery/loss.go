@@ -132,7 +132,7 @@ func (c *comparison) effectOf(l loss) string {
 				return "its store may lack updates, or differ from its local copies"
 			}
 		}
-		// Like retention, a lost object removes records that the operator knows of.
+		// A lost object removes records that the operator knows of.
 		if !l.tail {
 			continue
 		}
