@@ -15,8 +15,10 @@ func TestConnectorAlerts(t *testing.T) {
 	needTools(t)
 	sourceAddress, target := loopback.MustFreeAddress(t), loopback.MustFreeAddress(t)
 	serve := func(address, dir string) *process.Process {
-		node := start(t, exec.Command("odradek", "serve", "--log.dirs", dir, "--shards", "1",
-			"--listeners", "PLAINTEXT://"+address))
+		command := exec.Command("odradek", "serve")
+		command.Env = []string{"ODRADEK_LOG_DIRS=" + dir, "ODRADEK_SHARDS=1",
+			"ODRADEK_LISTENERS=PLAINTEXT://" + address}
+		node := start(t, command)
 		eventually(t, func() error {
 			_, err := output(exec.Command("odradek", "topics", "list", "-b", address))
 			return err
