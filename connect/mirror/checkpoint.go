@@ -43,6 +43,7 @@ type group struct {
 	records []connect.Record // for the current Poll
 	// reached has the highest offsets that the group is known to have had in the target.
 	reached nextOffsets
+	copies  map[mapID]copiedRange // see skipCopies
 	// err is the result of the latest attempt, which ended at attempted.
 	err       error
 	attempted time.Time
@@ -168,7 +169,8 @@ func (c *checkpointer) listGroups(ctx context.Context) error {
 	for name, g := range listed {
 		if g.ProtocolType != "share" && c.include.match(name) && !c.exclude.match(name) &&
 			owns(c.task, name, 0) {
-			groups[name] = cmp.Or(c.groups[name], &group{name: name, reached: c.stored[name]})
+			groups[name] = cmp.Or(c.groups[name],
+				&group{name: name, reached: c.stored[name], copies: map[mapID]copiedRange{}})
 			delete(c.stored, name)
 		}
 	}
@@ -186,8 +188,10 @@ func (c *checkpointer) checkpointGroup(ctx context.Context, g *group) error {
 		return fmt.Errorf("fetch source offsets: %w", err)
 	}
 	checkpoints := map[connect.TopicPartition]checkpoint{}
+	search, cancelSearch := context.WithTimeout(ctx, requestTimeout/2) // leaves time to commit
+	defer cancelSearch()
 	for _, o := range offsets.Sorted() {
-		if point, ok := c.translate(o.Offset); ok && o.Err == nil {
+		if point, ok := c.translate(search, g, o.Offset); ok && o.Err == nil {
 			checkpoints[point.TopicPartition] = point
 			if c.emitting && point != g.emitted[point.TopicPartition] {
 				g.records = append(g.records, c.record(g.name, point))

@@ -1,7 +1,10 @@
 package mirror_test
 
 import (
+	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
@@ -42,6 +45,34 @@ func TestFailbackHoldsAGroupOnlyForUncopiedRecords(t *testing.T) {
 		if string(next.Value) != want {
 			t.Errorf("partition %d resumes at %s, want %s", partition, next.Value, want)
 		}
+	}
+}
+
+func TestFailbackWhileTheFirstMirrorRuns(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east, west := startSite(t, "east", nodetest.Topic("t", 1)), startSite(t, "west")
+	const lag = "offset.lag.max=10"
+	producer := east.newClient(kgo.TransactionalID("orders"))
+	for range 3 {
+		east.must(producer.BeginTransaction())
+		east.must(producer.ProduceSync(east.ctx, &kgo.Record{Topic: "t", Value: []byte("a")}).FirstErr())
+		east.must(producer.EndTransaction(east.ctx, kgo.TryCommit))
+	}
+	forward := west.run(west.topicsFrom(east, identity, lag))
+	west.expect("t", 0, "a a a")
+	west.produce("t", 0, strings.Repeat("outage ", 50))
+	west.commit("g", "t", 0, west.read("t", 0)[52].Offset+1)
+	back := east.run(east.topicsFrom(west, identity, lag))
+	east.awaitRecords("t", 0, 53)
+	east.produce("t", 0, "unread") // the producers move before the consumers
+	west.awaitRecords("t", 0, 54)
+	forward.stop()
+	back.stop()
+	east.run(east.groupsFrom(west, identity))
+	offset := east.awaitCommit("g", "t", 0)
+	if repeats := 53 - countBefore(east.read("t", 0), offset); repeats < 0 || repeats > 10 {
+		t.Errorf("the group repeats %d records", repeats)
 	}
 }
 

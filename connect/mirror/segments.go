@@ -53,6 +53,9 @@ type segmentMap struct {
 	segments []mapSegment
 	// changed holds the Start of each segment that append has written or removed.
 	changed []int64
+	// hasEchoes is set if the gaps in either log may be the copies of an opposite mirror. Unlike
+	// markers and compacted offsets, a consumer would read them again.
+	hasEchoes bool
 }
 
 // append adds a segment of newly copied records. It merges s into the last segment if an offset
@@ -66,7 +69,7 @@ func (m *segmentMap) append(s mapSegment, repeatsMax int64) {
 	switch joined := joinSegments(last, s); {
 	case ok && last.Start == s.Start:
 		m.segments[len(m.segments)-1] = s
-	case ok && joined.repeats() <= repeatsMax:
+	case ok && m.repeats(joined) <= repeatsMax:
 		s, m.segments[len(m.segments)-1] = joined, joined
 	default:
 		m.segments = append(m.segments, s)
@@ -75,6 +78,13 @@ func (m *segmentMap) append(s mapSegment, repeatsMax int64) {
 	for len(m.segments) > segmentsMax {
 		m.mergeCheapest()
 	}
+}
+
+func (m *segmentMap) repeats(s mapSegment) int64 {
+	if m.hasEchoes {
+		return min(s.MaxShift-s.MinShift, max(s.End-s.Start, s.TargetEnd-s.TargetStart))
+	}
+	return s.repeats()
 }
 
 // mergeCheapest joins the two adjacent segments that are cheapest to merge. The cost is the number

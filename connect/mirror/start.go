@@ -38,6 +38,7 @@ func (s *source) start(ctx context.Context, partitions []*partition) {
 		t.sourceLog, t.targetLog = s.logs(p.TopicPartition)
 		p.mapID, p.targetTopic = mapID{t.sourceLog.ID, t.targetLog.ID, p.Partition}, t.targetLog.Topic
 		p.offsets = cmp.Or(p.offsets, s.progress.stored.maps[p.mapID], new(offsetMap))
+		p.offsets.hasEchoes = s.names.identity
 		starters[i] = t
 	}
 	offsets, connections := map[string]map[int32]kgo.Offset{}, s.connections()

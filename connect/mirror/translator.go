@@ -38,14 +38,6 @@ type mirrored struct {
 	// The latest check of the map's witnesses.
 	checkedConnections int64
 	checked            witnesses
-	copies             copiedRange
-}
-
-// copiedRange is a range [start, end) of target offsets that has only this mirror's copies. It
-// starts where the opposite mirror has stopped reading. closed is set if another record is at end.
-type copiedRange struct {
-	start, end int64
-	closed     bool
 }
 
 // refresh reads the current topics and offset maps, and checks the maps against the logs.
@@ -82,38 +74,7 @@ func (t *translator) refresh(ctx context.Context) error {
 	for i, err := range eachInParallel(all, func(m *mirrored) error { return t.check(ctx, m) }) {
 		all[i].err = err
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	// After an error, groups only stay further back, and the next round continues the search.
-	_ = eachInParallel(all, func(m *mirrored) error { return t.extendCopies(ctx, m) })
 	return nil
-}
-
-// extendCopies updates m.copies. It reads the target, because no map shows whether an application
-// has written between two copies.
-func (t *translator) extendCopies(ctx context.Context, m *mirrored) error {
-	source, target := t.logs(m.TopicPartition)
-	reverse := t.reverse.inherited(target, source)
-	read, _ := reverse.last()
-	c := &m.copies
-	if start := min(read.End, reverse.sourceKept); start != c.start || m.err != nil {
-		*c = copiedRange{start: start, end: start}
-	}
-	if !reverse.found || c.closed || m.err != nil {
-		return nil
-	}
-	stream := routeStream{From: logTagOf(t.source.ID, source), To: logTagOf(t.target.ID, target)}
-	copied, _ := t.forward.maps[m.id].last()
-	from := max(c.end, m.targetStart)
-	err := target.ScanRange(ctx, from, copied.TargetEnd, func(r *kgo.Record) bool {
-		c.end = r.Offset
-		c.closed = !t.mayHaveWritten(stream, r)
-		return !c.closed
-	})
-	if err == nil && !c.closed {
-		c.end = max(c.end, copied.TargetEnd)
-	}
-	return err
 }
 
 // check verifies that a map still describes both logs.
@@ -147,7 +108,7 @@ func (t *translator) check(ctx context.Context, m *mirrored) error {
 
 // translate converts a group's source offset to a checkpoint. It returns false if the partition is
 // not mirrored, or its map is not valid.
-func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
+func (t *translator) translate(ctx context.Context, g *group, o kadm.Offset) (checkpoint, bool) {
 	m := t.mirrors[connect.TopicPartition{Topic: o.Topic, Partition: o.Partition}]
 	if m == nil || m.err != nil || o.At < 0 {
 		return checkpoint{}, false
@@ -159,13 +120,46 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 		// interleave the records differently, so use the earlier of the two translations to skip no
 		// unread record.
 		unread := min(reverse.upstream(min(o.At, reverse.targetKept)), reverse.sourceKept)
-		if unread == m.copies.start { // as in a failback, for which the opposite mirror has stopped
-			unread = m.copies.end
-		}
-		offset = min(offset, unread)
+		offset = t.skipCopies(ctx, g, m, max(unread, m.targetStart), offset)
 	}
 	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
 	// default to the end of the log.
 	return checkpoint{connect.TopicPartition{Topic: t.names.target(o.Topic), Partition: o.Partition},
 		o.At, max(offset, m.targetStart), o.Metadata}, true
+}
+
+// copiedRange is a range [start, end) of target offsets that has only this mirror's copies. closed
+// is set if another record is at end.
+type copiedRange struct {
+	start, end int64
+	closed     bool
+}
+
+// skipCopies returns the first target offset in [from, to) with a record that this mirror has not
+// written, or else to. In a failback, the whole outage is in that range. It reads the target,
+// because no map shows whether an application has written between two copies. After an error the
+// result is only lower, and the next round continues from there.
+func (t *translator) skipCopies(ctx context.Context, g *group, m *mirrored, from, to int64) int64 {
+	if from >= to {
+		delete(g.copies, m.id)
+		return to
+	}
+	c := g.copies[m.id]
+	if from < c.start || from > c.end {
+		c = copiedRange{start: from, end: from}
+	}
+	if !c.closed && c.end < to && ctx.Err() == nil {
+		source, target := t.logs(m.TopicPartition)
+		stream := routeStream{From: logTagOf(t.source.ID, source), To: logTagOf(t.target.ID, target)}
+		err := target.ScanRange(ctx, c.end, to, func(r *kgo.Record) bool {
+			c.end = r.Offset
+			c.closed = !t.mayHaveWritten(stream, r)
+			return !c.closed
+		})
+		if err == nil && !c.closed {
+			c.end = to
+		}
+	}
+	g.copies[m.id] = c
+	return min(c.end, to)
 }
