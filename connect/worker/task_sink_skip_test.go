@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -96,6 +97,21 @@ func TestInputDeletedBeforeTheFirstWriteHalts(t *testing.T) {
 	f.deleteRecords(0, 1)
 	plugin, _ := newChannelSink()
 	f.staysHalted("in-0: offsets 0 to 0 were deleted", plugin)
+}
+
+func TestInputDeletedWhileANewSinkCannotOpenHalts(t *testing.T) {
+	f := newTaskFixture(t, nodetest.Topic("in", 1))
+	down := connect.Plugin{OpenSink: func(context.Context, *connect.Task) (connect.Sink, error) {
+		return nil, errors.New("the target is down")
+	}}
+	f.produce("in", 0, "0", "1", "2")
+	for before := range int64(2) {
+		f.deleteRecords(0, before+1)
+		wait, _ := f.start(down, "topics=in")
+		f.contains(wait(), "the target is down")
+	}
+	plugin, _ := newChannelSink()
+	f.staysHalted("in-0: offsets 1 to 1 were deleted", plugin)
 }
 
 func TestDeletedInputOfAnAddedPartitionHalts(t *testing.T) {

@@ -80,6 +80,9 @@ func (r *sinkRunner) run() (err error) {
 	s := r.newSession()
 	defer s.close()
 	if err := s.open(); err != nil {
+		if errors.As(err, new(connectorError)) {
+			_ = s.recordStarts() // the sink's error matters more, and the next session tries again
+		}
 		return s.isolate(err)
 	}
 	if r.Owner.Started(); s.trial == nil {

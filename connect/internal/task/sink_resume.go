@@ -269,6 +269,8 @@ func (s *sinkSession) firstNeeded(i int, logStart int64) int64 {
 	switch {
 	case s.resetPolicy() != "":
 		return logStart
+	case o.Offset < 0 && stamped.topicID == o.TopicID && stamped.delivered >= 0: // see recordStarts
+		return min(stamped.delivered, logStart)
 	case s.stamps[i].delivered > 0: // the target has lost its offset
 		return 0
 	case o.Offset >= 0: // it has had no record yet

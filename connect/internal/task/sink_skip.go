@@ -67,7 +67,8 @@ func (s *sinkSession) checkActiveTopics() (indexes []int, _ error) {
 			return nil, err
 		}
 		for _, end := range expired {
-			if i, own := s.index[end.TopicPartition]; own && end.Offset > 0 {
+			recovered := s.marks[end.TopicPartition].end > 0 // markInDoubt has handled it
+			if i, own := s.index[end.TopicPartition]; own && end.Offset > 0 && !recovered {
 				s.positions[i].InDoubtEnd = end.Offset
 				indexes = append(indexes, i)
 			}
@@ -92,6 +93,43 @@ func (s *sinkSession) checkExpired(expired []int, chosen []connect.SinkOffset) e
 	return nil
 }
 
+// recordStarts stores where a new sink that cannot be opened would have started. The offset remains
+// NoOffset, because only the sink can choose it, and stamp.delivered has the log start offset.
+func (s *sinkSession) recordStarts() error {
+	if s.resetPolicy() != "" || len(s.partitions) == 0 {
+		return nil
+	}
+	committed, err := s.gateway.FetchOffsets(s.group.generation.Group, s.partitions)
+	if err != nil {
+		return err
+	}
+	var partitions []gateway.TopicPartition
+	for _, o := range committed {
+		if o.Offset < 0 && o.Metadata == "" && s.group.usedID(o.Topic) == [16]byte{} {
+			partitions = append(partitions, o.TopicPartition)
+		}
+	}
+	if len(partitions) == 0 {
+		return nil
+	}
+	starts, err := s.gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	if err != nil {
+		return err
+	}
+	var offsets []gateway.Offset
+	for i, p := range partitions {
+		start := stamp{topicID: s.group.topic(p.Topic).ID, delivered: starts[i]}
+		offsets = append(offsets,
+			gateway.Offset{TopicPartition: p, Offset: connect.NoOffset, Metadata: start.encode("")})
+	}
+	if s.producer == nil { // the sink may be a Checkpointer
+		if s.producer, err = s.newProducer(s.TransactionalID); err != nil {
+			return err
+		}
+	}
+	return s.commitInParts(offsets)
+}
+
 // hasPosition reports whether the group has an offset in the topic, or an operator has removed it.
 func hasPosition(topic ancestry.Topic, o gateway.Offset) bool {
 	stamped, metadata := decodeStamp(o.Metadata)
@@ -108,7 +146,7 @@ func hasPosition(topic ancestry.Topic, o gateway.Offset) bool {
 func (s *sinkSession) deletedError(p gateway.TopicPartition, from, to int64) error {
 	when := "before they were consumed"
 	if from < s.positions[s.index[p]].InDoubtEnd {
-		when = "and the group has lost the offset that shows whether they were consumed"
+		when = "while the group had no offset, so they may not have been consumed"
 	}
 	return haltTopic(p.Topic, fmt.Errorf("%v: offsets %d to %d were deleted %s; to continue "+
 		"without them, %s", p, from, to-1, when, s.skipRemedy(p.Topic)))
