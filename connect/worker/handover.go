@@ -2,15 +2,8 @@ package worker
 
 import (
 	"context"
-	"slices"
-	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
-	"odradek/connect"
 	"odradek/connect/internal/herder"
-	"odradek/connect/internal/pipeline"
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
 )
@@ -33,14 +26,12 @@ import (
 //
 // Workers of group G take over from the runs of group G-run and of the default group. A run of
 // group G-run takes over from the workers of G, and from any group that took the connector from it.
-// The new owner needs the ACLs of both groups. Any other group is a separate deployment.
+// The new owner needs the ACLs of both groups. Any other group is a separate deployment
+// (handover_repeat.go).
 //
 // Version 0.3 moves no offsets, so all workers must be upgraded before a handover.
 //
 // This file starts the claims, and handover_claim.go has their steps.
-
-// searchTimeout bounds the search for other groups, which delays the first start of a source.
-const searchTimeout = 3 * time.Second
 
 // newClaim needs only the name in p.
 func (w *Worker) newClaim(g gateway.Gateway, p parsed, source bool) *claim {
@@ -62,7 +53,7 @@ func (w *Worker) take(claim *claim) error {
 	return err
 }
 
-// inheritTopics lets the first task after a move detect topics that have been recreated meanwhile.
+// inheritTopics lets the first task after a move detect recreated topics and expired offsets.
 func (w *Worker) inheritTopics(t *herder.Task) {
 	if topics, moved := w.movedTopics.LoadAndDelete(t.Connector); moved {
 		for _, topic := range topics.([]gateway.Topic) {
@@ -101,45 +92,4 @@ func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) err
 		}
 		return w.take(claim)
 	})
-}
-
-// warnOfOtherGroups makes a source warn if it starts without offsets although an unrelated group
-// has run a source of that name. That may be a separate deployment, so its offsets are not taken.
-func (w *Worker) warnOfOtherGroups(spec pipeline.Spec) *pipeline.Spec {
-	open := spec.Plugin.OpenSource
-	if open == nil {
-		return &spec
-	}
-	spec.Plugin.OpenSource = func(ctx context.Context, t *connect.Task) (connect.Source, error) {
-		if _, done := w.searched.Swap(t.Connector, true); !done && len(t.Offsets) == 0 {
-			for _, group := range w.otherGroups(ctx, t.Connector) {
-				t.Logger.Warn("starting without offsets, although another group has run a connector "+
-					"of this name; to continue from its offsets, copy them with `odradek connect "+
-					"offsets show` and `alter`", "group", group)
-			}
-		}
-		return open(ctx, t)
-	}
-	return &spec
-}
-
-// otherGroups finds groups, other than the peers, by the transactional ID of a connector's first
-// task. It omits those that it cannot list.
-func (w *Worker) otherGroups(ctx context.Context, connector string) (groups []string) {
-	client, err := franz.NewClient(w.config.ClientOptions...)
-	if err != nil {
-		return nil
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
-	defer cancel()
-	listed, _ := kadm.NewClient(client).ListTransactions(ctx, nil, nil)
-	for _, id := range listed.TransactionalIDs() {
-		group, matches := strings.CutSuffix(id, ":"+connector+":0")
-		isPeer := func(l herder.Layout) bool { return l.Group == group }
-		if matches && group != w.config.Group && !slices.ContainsFunc(w.config.peers(connector), isPeer) {
-			groups = append(groups, group)
-		}
-	}
-	return groups
 }

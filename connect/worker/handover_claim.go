@@ -34,7 +34,7 @@ type claim struct {
 	// conflicting or unusable ones, so they are not errors.
 	Altering bool
 
-	// Topics is set by Take: the IDs that a moved source's topics had when the peer wrote to them.
+	// Topics is set by Take: the IDs that a moved connector's topics had when the peer used them.
 	Topics []gateway.Topic
 }
 
@@ -57,7 +57,10 @@ func (c *claim) Take() error {
 			if c.isOtherSink(p) {
 				return nil
 			}
-			return c.stop(p)
+			if err := c.stop(p); err != nil {
+				return err
+			}
+			return c.moveActiveTopics(p)
 		})
 	}
 	own, err := offsets.ReadFinal(c.Gateway, c.Own.OffsetTopic, c.Name, offsetReadTimeout)
@@ -185,7 +188,7 @@ func (c *claim) takeFrom(p place, own *offsets.Snapshot) (bool, error) {
 	case err != nil || !theirs.Held():
 		return false, err
 	case c.isOtherSource(p, own, theirs):
-		c.Logger.Warn("not continuing from the offsets of a connector with the same name, because "+
+		c.Logger.Info("not continuing from the offsets of a connector with the same name, because "+
 			"it has another class or writes to other topics", "group", p.Group)
 		return false, nil
 	case p.store == nil:

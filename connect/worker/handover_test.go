@@ -166,14 +166,6 @@ func TestJavaOffsetsAreImportedOnce(t *testing.T) {
 	}
 }
 
-func TestAnUnrelatedGroupIsReported(t *testing.T) {
-	f := newFixture(t)
-	f.runWith(f.withProperties("group.id=g"), "counter name=in")
-	f.produceUpTo("in", 1)
-	f.runConnector("counter name=in", nil)
-	f.awaitLog("another group has run")
-}
-
 func TestRunsOfSimilarNamesAreIndependent(t *testing.T) {
 	suite.LongOnly(t)
 	f := newFixture(t)

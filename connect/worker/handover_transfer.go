@@ -46,6 +46,18 @@ func (c *claim) move(p place) error {
 	return err
 }
 
+// moveActiveTopics takes over a stopped sink's list of active topics. The peer must not keep it,
+// because a reset of the offsets empties only the list of the place that the sink is in.
+func (c *claim) moveActiveTopics(p place) error {
+	if p.connector.Source || len(p.connector.Topics) == 0 {
+		return nil
+	}
+	if !c.Altering {
+		c.Topics = p.store.ActiveTopics(c.Name)
+	}
+	return p.store.ResetTopics(c.Name)
+}
+
 // moveMemory returns the records that move the converters' notes.
 func moveMemory(clock gateway.Clock, from, to *offsets.Snapshot) (writes []herder.Write) {
 	deleted := map[string][]byte{}

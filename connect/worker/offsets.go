@@ -66,7 +66,7 @@ func (o operations) changeOffsets(
 ) error {
 	return o.slow().execute(ctx, func(c *cluster) error {
 		found, err := c.store.Get(name)
-		if err == nil && found.Source && found.State == control.Stopped {
+		if err == nil && found.State == control.Stopped && (found.Source || changes == nil) {
 			err = o.claimStopped(c, found)
 		}
 		if err != nil {
@@ -95,13 +95,14 @@ func (c *cluster) offsetsChanger(
 	return c.store.AlterOffsets
 }
 
-// claimStopped takes a stopped source over, so that a change applies to the offsets that are shown.
+// claimStopped takes a stopped connector over, so that a change applies to the offsets that are
+// shown, and a sink inherits no active topics after a reset.
 func (w *Worker) claimStopped(c *cluster, found control.Connector) error {
 	p, err := w.parse(found.Config)
 	if err = cmp.Or(err, c.store.Fence(found.Name)); err != nil {
 		return err
 	}
-	claim := w.newClaim(c.gateway, p, true)
+	claim := w.newClaim(c.gateway, p, found.Source)
 	claim.Altering = true
 	return claim.Take()
 }

@@ -24,7 +24,6 @@ type Worker struct {
 	// deployment is Task.Deployment. It is set before tasks or operations run, and after a restore.
 	deployment  atomic.Value
 	notices     sync.Map // the last notice about ignored settings, by connector
-	searched    sync.Map // the connectors for which warnOfOtherGroups has searched
 	movedTopics sync.Map // Claim.Topics by connector, until a task has inherited them
 
 	started atomic.Bool
@@ -165,7 +164,7 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 		return unlessStopped(ctx, err)
 	}
 	w.inheritTopics(t)
-	p.Spec = w.warnOfOtherGroups(*p.Spec)
+	p.Spec = w.guardFirstStart(*p.Spec)
 	shared := w.newTask(p, t.Index, t.Count)
 	if w.config.Metrics != nil {
 		shared.OnRetry = t.CountRetry

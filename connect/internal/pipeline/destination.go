@@ -51,6 +51,14 @@ func (s *Spec) MayUse(topic string) bool {
 		slices.ContainsFunc(prefixes, affixed) || s.Reroutes()
 }
 
+// NamesTopic reports whether a source's settings show that it writes the topic.
+func (s *Spec) NamesTopic(topic string) bool {
+	prefixed := func(prefix string) bool { return strings.HasPrefix(topic, prefix+".") }
+	named := slices.Contains(s.valuesOf(topicSettings), topic) ||
+		slices.ContainsFunc(s.valuesOf(prefixSettings), prefixed)
+	return named && !s.Reroutes()
+}
+
 // valuesOf returns the non-empty values of those settings that the plugin implements.
 func (s *Spec) valuesOf(names []string) (values []string) {
 	for _, name := range names {
