@@ -115,7 +115,8 @@ func (w *Worker) repeatError(spec *pipeline.Spec, p place, theirs *offsets.Snaps
 		runs += runSuffix
 	}
 	proceed := fmt.Sprintf("stop it there and run `odradek connect offsets show CONNECTOR_FILE --run "+
-		"--group %s --json > offsets.json` and `odradek connect offsets alter %s offsets.json`", runs, own)
+		"--group %s --json > offsets.json` and `odradek connect offsets alter %s offsets.json`",
+		runs, own)
 	if theirs.Destination() != spec.Destination() {
 		proceed = "restore its class and topics until it has run here"
 	}

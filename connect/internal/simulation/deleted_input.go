@@ -10,7 +10,7 @@ import (
 )
 
 // checkDeletedInput deletes records of changingTopic, or the whole topic, before the sink has read
-// them. The topic must halt, also after the workers have restarted, until the operator accepts that.
+// them. It must halt, also after a restart of the workers, until the operator accepts that.
 func (r *run) checkDeletedInput(a *application) {
 	r.awaitOperator("the sink has not read "+changingTopic, func(o *operator) error {
 		a.operator = o

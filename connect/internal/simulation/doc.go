@@ -6,7 +6,7 @@
 //
 // topic_changes.go recreates and expands a third topic, and incidents.go adds halts, failed parts
 // and restored targets. deleted_input.go deletes what the sink has not read. sink_restore.go and
-// source_restore.go lose and restore the cluster, and sink_truncation.go makes logs lose their ends.
+// source_restore.go lose and restore the cluster, and sink_truncation.go truncates the logs.
 //
 // Each seed selects the sink's commit protocol: flush and then commit (file, HTTP), offsets stored
 // with the rows (PostgreSQL), or ranges committed before their upload (S3). The real connectors,
