@@ -113,8 +113,8 @@ func (s *source) findGap(ctx context.Context, sender *pgconn.PgConn,
 	promoted := differs(o.timeline, int64(system.Timeline))
 	switch {
 	case differs(o.system, system.SystemID):
-		return fmt.Sprintf("the offset is from another server (system identifier %s, now %s)",
-			o.system, system.SystemID), nil
+		return fmt.Sprintf("the offset is from another server (system identifier %s, now %s), although "+
+			"no change is missing if pg_upgrade has moved the slot", o.system, system.SystemID), nil
 	case differs(o.database, int64(server.Database)):
 		return "the offset is from another database, or this one was recreated", nil
 	case differs(o.slot, s.slot):

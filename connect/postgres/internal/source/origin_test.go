@@ -146,6 +146,24 @@ func TestChangeWithoutAPublicationHalts(t *testing.T) {
 	h.expect("items r {id:1,v:null}")
 }
 
+// pg_upgrade keeps the tables' OIDs and files, and the slot, but no other catalog rows.
+func TestUpgradedCatalogLosesNothing(t *testing.T) {
+	const publish = "CREATE PUBLICATION dbz_publication FOR TABLE items, parts"
+	h := started(t, threeItems+createParts+";"+publish)
+	h.close()
+	h.awaitSlot("NOT active")
+	h.sql(`DROP PUBLICATION dbz_publication; ALTER TABLE parts DETACH PARTITION one;
+		ALTER TABLE parts ATTACH PARTITION one FOR VALUES IN (1);` + publish)
+	h.sql("SELECT pg_switch_wal(); SELECT pg_replication_slot_advance('@', pg_current_wal_lsn())")
+	h.offsets[0].Offset["system_id"] = "1"
+	h.sql("DELETE FROM items WHERE id = 1")
+	err := h.tryOpen()
+	h.halts(err, "pg_upgrade")
+	h.alterOffset(regexp.MustCompile(`"lsn": (\d+)`).FindStringSubmatch(err.Error())[1])
+	h.open()
+	h.expectQuiet("items d {id:1}")
+}
+
 func TestPublicationWithoutTruncatesHaltsOnlyANewConnector(t *testing.T) {
 	h := newHarness(t, createItems+
 		"CREATE PUBLICATION dbz_publication FOR TABLE items WITH (publish = 'insert, update, delete')")

@@ -14,6 +14,8 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 	if err := s.readSurvey(ctx); err != nil {
 		return err
 	}
+	// An offset that an operator has set, as after pg_upgrade, names no publication.
+	rebases := s.origin.publication == 0
 	reverted, err := s.checkPublication(s.latest.Publication)
 	if err != nil {
 		return err
@@ -38,6 +40,9 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 		}
 		t.current, t.Lapsed = c, t.Lapsed || reverted && !altered && c.Published
 		oid, formerKeys := t.OID, len(t.FormerKeys)
+		if rebases {
+			t.Rebase(c)
+		}
 		moved := func(entry uint32) bool {
 			return empty[entry] || slices.Contains(t.Membership, moves[entry])
 		}

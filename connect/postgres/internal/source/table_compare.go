@@ -61,6 +61,23 @@ func (t *tableState) Update(now *catalog.Table, s catalog.Survey, seamless bool)
 	return findings
 }
 
+// Rebase accepts the table's catalog rows as those that the state describes. pg_upgrade keeps a
+// table's OID and file, but creates its rows in the publication and in pg_inherits again.
+func (t *tableState) Rebase(now *catalog.Table) {
+	if t.OID != now.OID {
+		return
+	}
+	if len(t.Membership) > 0 {
+		t.Membership = now.Membership
+	}
+	for _, leaf := range now.Leaves {
+		if old, known := t.Leaves[leaf.OID]; known {
+			old.Attachment = leaf.Attachment
+			t.Leaves[leaf.OID] = old
+		}
+	}
+}
+
 func (t *tableState) compareKey(now *catalog.Table, lsn uint64) []finding {
 	former := formerKey{OID: t.OID, Key: t.Key, Until: lsn}
 	if !slices.Equal(t.Key.Numbers, now.Key.Numbers) {
