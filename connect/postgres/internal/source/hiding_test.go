@@ -75,7 +75,7 @@ func TestEntryThatHidesNothingHaltsTheTask(t *testing.T) {
 	h.equal(h.drainHidden(), "users r {id:1,note:n}")
 	h.sql("ALTER TABLE s.users ADD pin text DEFAULT 'SECRET';" + touchUsers +
 		"ALTER TABLE s.users RENAME pin TO code;" + touchUsers)
-	h.equal(h.drainHidden(), "users u {id:1,note:n};users u {id:1,note:n}")
+	h.equal(h.drainHidden(), "users u {id:1,note:n};users u {id:1,note:n};users r {id:1,note:n}")
 }
 
 func TestMaskFollowsItsColumn(t *testing.T) {

@@ -17,7 +17,9 @@ type snapshotJob struct {
 	Blocking bool `json:"blocking,omitempty"`
 	// Truncate is set until the truncate event that precedes the rows has been sent.
 	Truncate bool `json:"truncate,omitempty"`
-	Paused   bool `json:"paused,omitempty"`
+	// Sample is set if one row suffices.
+	Sample bool `json:"sample,omitempty"`
+	Paused bool `json:"paused,omitempty"`
 
 	jobProgress
 }

@@ -116,7 +116,7 @@ func (s *source) runJobs(ctx context.Context) (sent bool, _ error) {
 }
 
 func (t *table) awaitsBlocking() bool {
-	return t.runnable() && t.needsBlocking() && !t.Jobs[0].Truncate
+	return t.runnable() && t.needsBlocking()
 }
 
 // beginLateSnapshot begins a blocking snapshot while the stream runs, which must not wait for long
@@ -148,6 +148,9 @@ func (s *source) readChunk(ctx context.Context, t *table) error {
 	job := t.Jobs[0]
 	if t.run == nil || t.run.snapshotJob != job {
 		t.run = &incrementalRun{snapshotJob: job, ChunkRows: s.chunkRows, Watermark: &s.watermark}
+		if job.Sample {
+			t.run.ChunkRows = 1
+		}
 		t.loggedAt = time.Now()
 		s.logger.Info("incremental snapshot running",
 			"table", t.Name.String(), "reason", job.Reason, "rows", job.Rows)
@@ -160,10 +163,10 @@ func (s *source) readChunk(ctx context.Context, t *table) error {
 	err := s.readOnly(ctx, func() (err error) {
 		if t.scan, err = s.planScan(ctx, s.conn, t, job); err != nil {
 			return err
-		} else if t.scan.Order == nil && !job.Truncate {
+		} else if t.scan.Order == nil {
 			return errTableChanged
 		}
-		if !job.Truncate && s.hidesAny(t.scan.events, t.scan.Order) {
+		if s.hidesAny(t.scan.events, t.scan.Order) {
 			job.Blocking = true
 			job.jobProgress = jobProgress{}
 			return nil
@@ -180,14 +183,26 @@ func (s *source) readChunk(ctx context.Context, t *table) error {
 	return s.failJob(t, err, afterFailure)
 }
 
+// sendTruncate sends the event that precedes a scan's rows. The scan must have locked the table,
+// which shows that the rows can be read.
+func (s *source) sendTruncate(c *scan, lsn replication.LSN) {
+	s.logger.Info("emptying the copies of a table before its snapshot",
+		"table", c.table.Name.String(), "reason", c.job.Reason)
+	start := len(s.batch.Records)
+	// It cannot fail, since it decodes nothing.
+	_ = s.batch.Change(c.events, &replication.Message{Kind: replication.Truncate, LSN: lsn})
+	s.spans = append(s.spans, span{start, len(s.batch.Records), c.table})
+	s.touched[c.table.Name] = true
+	c.job.Truncate = false
+}
+
 func (s *source) sendChunk(t *table) (err error) {
-	run, start, rows := t.run, len(s.batch.Records), 0
+	run, rows, truncates := t.run, 0, t.run.Truncate
 	s.batch.Begin(0, time.Now())
-	if run.Truncate {
-		err = s.batch.Change(t.scan.events,
-			&replication.Message{Kind: replication.Truncate, LSN: s.position.lsn})
-		start = len(s.batch.Records)
+	if truncates {
+		s.sendTruncate(t.scan, s.position.lsn)
 	}
+	start := len(s.batch.Records)
 	for _, row := range run.Chunk.Rows {
 		if row != nil && err == nil {
 			err = s.batch.Read(t.scan.events, row, s.position.lsn, event.Incremental)
@@ -197,9 +212,10 @@ func (s *source) sendChunk(t *table) (err error) {
 	if s.attribute(t, t.OID, start); err != nil {
 		return s.failJob(t, s.partialReadError(t, err), afterPartialRead)
 	}
-	t.Unsent, s.touched[t.Name] = t.Unsent && run.Truncate, true
+	t.Unsent, s.touched[t.Name] = t.Unsent && truncates, true
 	s.report(t.snapshotPart(), nil)
-	if run.Sent(rows); run.Done() {
+	run.Sent(rows)
+	if run.Done() || (run.Sample && rows > 0) {
 		s.logger.Info("incremental snapshot finished", "table", t.Name.String(), "rows", run.Rows)
 		s.finishJob(t, run.snapshotJob)
 		return nil

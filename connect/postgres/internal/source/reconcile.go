@@ -106,13 +106,29 @@ func (s *source) resolve(t *table, f finding, streamed bool) {
 	job := snapshotJob{Reason: string(f.Kind), Partition: f.Partition}
 	allowed := s.automatic && s.snapshotIncludes(t)
 	wanted := allowed && s.snapshotMode != "no_data"
+	// A table that is new to the registry has records from before a reset or an exclusion.
+	returns := f.Kind == tableNew && s.task.HasWritten != nil &&
+		s.task.HasWritten(s.events.Topic(t.Name))
 	switch fresh := f.Kind == tableNew || f.Kind == tableReplaced; {
+	case f.Kind == tableDetached:
+		if !s.events.Skipped.Truncate && !s.events.Skipped.Delete && !s.isOutbox(t) {
+			s.reportLostDeletes(t, job.Reason+"; its rows get no event")
+		}
+		return
+	case f.Kind == tableExtended:
+		// The schema of any one event has the value that all existing rows got.
+		if wanted && len(t.Jobs) == 0 && !t.keyless() && !s.isOutbox(t) {
+			job.Sample = true
+			s.enqueue(t, job)
+		}
+		return
 	case f.Kind == tableNew && s.origin.selection != s.selection(): // it may be of any age
 		if s.snapshotMode == "no_data" || !s.snapshotIncludes(t) || s.adopting && t.current.Published {
 			return
 		}
 		wanted = wanted || s.position.snapshot
 		t.Unsent = wanted
+		job.Truncate = returns && s.clearsCopies(t, wanted, "the table is captured again")
 	case fresh:
 		// The rows of a table that has just been created are changes, which no_data must not lose.
 		wanted = wanted || allowed && t.current.Original
@@ -121,6 +137,9 @@ func (s *source) resolve(t *table, f finding, streamed bool) {
 		if f.Kind == tableReplaced && !job.Truncate {
 			s.reportLostDeletes(t, job.Reason+"; rows that only the old one had get no event")
 		}
+		if returns {
+			job.Truncate = s.clearsCopies(t, wanted, "the table is captured again")
+		}
 		if t.Unsent = false; streamed && !job.Truncate {
 			return
 		}
@@ -128,18 +147,34 @@ func (s *source) resolve(t *table, f finding, streamed bool) {
 	case t.Unsent && t.blocking == nil:
 		job.Partition, wanted = 0, true // restart the job that will send all rows
 	case f.Kind == tableLapsed:
-		s.reportLostDeletes(t, job.Reason+"; rows deleted then get no event")
+		job.Truncate = s.clearsCopies(t, wanted, job.Reason)
 	case f.Kind == tableRekeyed:
 		s.logger.Warn("the primary key has changed, and earlier records keep the old key",
 			"table", t.Name.String(), "key", fmt.Sprint(t.Key.Names))
 	}
 	// Without a key, consumers could not tell a repeated row from a new one.
-	if wanted && (t.Unsent || f.Kind == tableAttached || !t.keyless()) {
+	if wanted && (t.Unsent || job.Truncate || f.Kind == tableAttached || !t.keyless()) {
 		s.enqueue(t, job)
 		return
 	}
 	s.logger.Warn("existing rows may be missing or outdated; to send them, run "+s.snapshotCommand(t),
 		"table", t.Name.String(), "cause", job.Reason)
+}
+
+// clearsCopies reports whether a truncate event may precede the snapshot of a table whose deletes
+// may have been missed, and otherwise reports the loss. No statement has removed the rows, so a
+// copy must have none that the snapshot would not restore: those of other tables in a routed topic,
+// of dropped partitions, or outside a query of the user.
+func (s *source) clearsCopies(t *table, hasSnapshot bool, cause string) bool {
+	if s.events.Skipped.Delete || s.isOutbox(t) {
+		return false // its consumers keep deleted rows anyway
+	}
+	complete := hasSnapshot && !s.newScan(t, &snapshotJob{}).partial
+	if complete && !s.events.Skipped.Truncate && !s.task.Reroutes && !t.current.Partitioned {
+		return true
+	}
+	s.reportLostDeletes(t, cause+"; rows deleted in the meantime get no event")
+	return false
 }
 
 // sparesOutbox reports whether a finding gets no snapshot because that would repeat messages.

@@ -51,7 +51,8 @@ func TestMigrations(t *testing.T) {
 		{"CREATE TABLE six" + like + `INSERT INTO six VALUES (6);
 			ALTER TABLE parts ATTACH PARTITION six FOR VALUES IN (6, 7)`, "six r {id:6}"},
 		{`ALTER TABLE parts DETACH PARTITION six; INSERT INTO six VALUES (7);
-			ALTER TABLE parts ATTACH PARTITION six FOR VALUES IN (6, 7)`, "six r {id:6};six r {id:7}"},
+			ALTER TABLE parts ATTACH PARTITION six FOR VALUES IN (6, 7)`,
+			"six t null;six r {id:6};six r {id:7}"},
 		{"DELETE FROM two; DROP TABLE two", "two d {id:2}"},
 	}
 	for _, mode := range []string{"running", "down", "via root"} {
@@ -60,7 +61,7 @@ func TestMigrations(t *testing.T) {
 			rename := strings.NewReplacer()
 			if mode == "via root" {
 				settings = append(settings, "publish.via.partition.root=true")
-				rename = strings.NewReplacer("two", "parts", "six", "parts")
+				rename = strings.NewReplacer("six t null;", "", "two", "parts", "six", "parts")
 			}
 			h := started(t, createParts, settings...)
 			for _, step := range steps {
@@ -88,7 +89,8 @@ func TestChangesUnderATemporaryNameAreRepaired(t *testing.T) {
 	h := started(t, createItems, "table.include.list=public.items")
 	h.sql("ALTER TABLE items RENAME TO x; INSERT INTO x VALUES (1, 'a');" +
 		"ALTER TABLE x RENAME TO items")
-	h.expectNext(threeReads[0])
+	h.expectNext("items t null")
+	h.expect(threeReads[0])
 }
 
 func TestNewlyIncludedTablesFollowTheSnapshotMode(t *testing.T) {

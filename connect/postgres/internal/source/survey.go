@@ -121,9 +121,9 @@ func (s *source) reportFaults(faults map[catalog.Name]error) error {
 			if fault == nil && s.snapshotMode == "initial_only" {
 				fault = fmt.Errorf("publish table %s: another session has locked it", c)
 			}
-		case t.Lapsed:
+		case t.Lapsed || s.tables.include.spells(t.Name.String()):
 			fault = cmp.Or(s.latest.Publication.Hazard(c), fmt.Errorf(
-				"table %s has left the publication; run ALTER PUBLICATION %s ADD TABLE %s, "+
+				"table %s is not in the publication; run ALTER PUBLICATION %s ADD TABLE %s, "+
 					"or exclude the table", c, connection.Quote(s.publication), c.Target()))
 		default:
 			outside = append(outside, c)

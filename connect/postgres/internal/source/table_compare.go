@@ -18,6 +18,9 @@ const (
 	tableRekeyed   findingKind = "the primary key has changed"
 	tableRewritten findingKind = "a change of the columns has set values without events"
 	tableAttached  findingKind = "a partition was attached"
+	tableDetached  findingKind = "a partition was dropped or detached"
+	tableExtended  findingKind = "a column was added with a default"
+	tableCompleted findingKind = "columns of unknown types are now sent"
 )
 
 // finding is a difference between a table and its stored state.
@@ -95,8 +98,12 @@ func (t *tableState) compareRows(now *catalog.Table, s catalog.Survey) (findings
 	if t.Lapsed && now.Published {
 		return []finding{{Kind: tableLapsed}}
 	}
+	remaining := 0
 	for _, leaf := range now.Leaves {
 		old, known := t.Leaves[leaf.OID]
+		if known {
+			remaining++
+		}
 		switch {
 		case known && old.Attachment != leaf.Attachment && !leaf.Listed && leaf == now:
 			return []finding{{Kind: tableLapsed}}
@@ -110,6 +117,13 @@ func (t *tableState) compareRows(now *catalog.Table, s catalog.Survey) (findings
 	}
 	if redefines(t.Columns, now.Columns) || redefines(t.Labels, now.Labels) {
 		return []finding{{Kind: tableRewritten}}
+	}
+	if remaining < len(t.Leaves) {
+		findings = append(findings, finding{Kind: tableDetached})
+	}
+	numbers := slices.Collect(maps.Values(t.Columns))
+	if len(numbers) > 0 && now.LastDefaulted() > slices.Max(numbers) {
+		findings = append(findings, finding{Kind: tableExtended})
 	}
 	return findings
 }

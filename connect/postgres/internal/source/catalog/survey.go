@@ -52,6 +52,7 @@ const tablesQuery = `
 				array_agg(atttypid) FILTER (WHERE atttypid >= 16384) AS userTypes,
 				array_agg(attnum) FILTER (WHERE attgenerated <> '') AS generatedColumns,
 				bool_or(attgenerated = 's') AS hasStored,
+				max(attnum) FILTER (WHERE atthasmissing) AS defaulted,
 				max(attgenerated::text) FILTER (WHERE c.relreplident = 'f'
 					OR attnum = ANY ((indkey::int2[])[:indnkeyatts - 1])) AS identityGenerated,
 				bool_or(a.xmin = created.xmin AND a.cmin = created.cmin) AS untouched

@@ -42,6 +42,7 @@ type Table struct {
 	Key               Key
 	Columns           map[string]int // the number of each column
 	LastColumn        int            // the highest number, even of a dropped column
+	Defaulted         int            // the highest number of a column with an Initial, or 0
 	GeneratedColumns  []int
 	Inputs            map[int][]int     // the columns from which each generated one is computed
 	Labels            map[uint32]string // the values of the columns' enum types, by OID
@@ -89,6 +90,18 @@ func (t *Table) Target() string {
 		return t.SQL()
 	}
 	return "ONLY " + t.SQL()
+}
+
+// LastDefaulted returns the highest Defaulted of the tables that store the table's rows.
+func (t *Table) LastDefaulted() (number int) {
+	for _, leaf := range t.Leaves {
+		for name, n := range leaf.Columns {
+			if n == leaf.Defaulted {
+				number = max(number, t.Columns[name]) // a partition can number its columns differently
+			}
+		}
+	}
+	return number
 }
 
 // Covered reports whether the publication sends the table's changes, under any name.
