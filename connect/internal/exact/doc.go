@@ -10,9 +10,9 @@
 // A note is needed for an interval with days or months, a time beyond 64 bits of its unit, a
 // numeric NaN or infinity, trailing zeros without a declared scale, a bit string that has
 // leading zeros or is shorter than its type, a timetz with an offset, 24:00 as a string, and an
-// array with such an element or a lower bound other than 1. A note also names an unchanged TOAST
-// column that has no placeholder. Each adds about 85 bytes before compression. The transform
-// DropHeaders can remove the header.
+// array with such an element, several dimensions or a lower bound other than 1. A note also names
+// an unchanged TOAST column that has no placeholder. Each adds about 85 bytes before compression.
+// The transform DropHeaders can remove the header.
 //
 // See docs/guides/connectors/postgres-source.md.
 package exact

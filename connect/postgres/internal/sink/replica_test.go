@@ -123,6 +123,7 @@ func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
 	for name, c := range map[string]struct{ types, settings string }{
 		"created": {knownTypes, ""}, "existing": {knownTypes, ""},
 		"unknown to Debezium": {otherTypes, "include.unknown.datatypes=true"},
+		"existing, from text": {otherTypes, ""}, "created, from text": {otherTypes, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			create := "CREATE TABLE t (id int PRIMARY KEY"
@@ -142,7 +143,7 @@ func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
 				queries = append(queries, query)
 			}
 			target := create + ")"
-			if name == "created" {
+			if strings.HasPrefix(name, "created") {
 				target = ""
 			}
 			r := newReplica(t, create+");"+fill, target, c.settings)
@@ -152,6 +153,18 @@ func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
 				r.expectSame(query)
 			}
 		})
+	}
+}
+
+func TestCompositesAndMatricesSurviveTheRoundTrip(t *testing.T) {
+	const setup = `CREATE TYPE pair AS (a int, b text);
+		CREATE TABLE t (id int PRIMARY KEY, p pair, ps pair[], m int[], words text[])`
+	for _, target := range []string{"", setup} {
+		r := newReplica(t, setup, target, "")
+		suite.NoError(r, r.change(`INSERT INTO t VALUES (1, '(1,"a b")', '{"(2,)",NULL}',
+			'[0:1][1:2]={{1,NULL},{3,4}}', '{{"}","a,b"},{NULL,"{"}}')`))
+		suite.NoError(r, r.change("ALTER TABLE t ADD q pair DEFAULT '(3,c)'; INSERT INTO t VALUES (2)"))
+		r.expectSame("SELECT * FROM t ORDER BY id")
 	}
 }
 

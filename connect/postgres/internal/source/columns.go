@@ -16,7 +16,7 @@ type columnRules struct {
 	masks                              []maskRule
 	propagateColumns, propagateTypes   patterns
 	optionalEntries, byName, clearKeys patterns
-	includeUnknown, excludeUnknown     bool // both false if the user has not decided
+	unknownAsText, excludeUnknown      bool // both false for Debezium's bytes
 
 	checkedColumns string // identifies the definitions that reportUnmatchedColumns saw last
 }
@@ -31,7 +31,7 @@ func (p *parser) columnRules() columnRules {
 		optionalEntries:  list(hidingOptionalSetting),
 		byName:           list(hidingByNameSetting),
 		clearKeys:        list(clearKeysSetting),
-		includeUnknown:   p.Bool(unknown),
+		unknownAsText:    !p.Has(unknown),
 		excludeUnknown:   p.Has(unknown) && !p.Bool(unknown),
 	}
 }
@@ -76,9 +76,15 @@ func (s *source) describeColumn(
 		return none, err
 	}
 	codec, known := s.events.Modes.Codec(t)
-	if !known && !inKey && !s.includeUnknown {
-		s.reportOmitted(names[0], t)
+	switch {
+	case known || inKey: // a key keeps the bytes that select its partition
+	case s.excludeUnknown:
 		return none, nil
+	case s.unknownAsText:
+		codec = s.events.Modes.Text()
+		known = true
+		// Release 0.6 and Debezium omit the column, and a registry rejects a new required field.
+		c.NotNull = false
 	}
 	// The default is that of the column that has the name now, which can be another, hidden one.
 	if !slices.Contains(d.numbers[index], c.Number) && len(s.hidden.HiddenAs(d.OID, c.Number)) > 0 {
@@ -157,14 +163,28 @@ func (s *source) reportUnmatchedColumns() {
 	}
 }
 
-// reportOmitted counts an omitted column as a loss, unless the user has chosen to omit it.
-func (s *source) reportOmitted(name string, t catalog.Type) {
-	if s.excludeUnknown {
-		s.warnOnce("omitting a column of an unknown type", "column", name, "type", t.Name)
-	} else {
-		s.reportLossOnce("column "+name, fmt.Errorf("events omit columns of the unknown type %s; set "+
-			"include.unknown.datatypes=true and take a new snapshot, or false to accept this", t.Name))
+// startsSendingText reports whether a table's events get a column of an unknown type that its
+// earlier ones lacked, because of release 0.6 or of include.unknown.datatypes.
+func (s *source) startsSendingText(ctx context.Context, t *table) (bool, error) {
+	if t.UnknownAsText || !s.unknownAsText || t.OID != t.current.OID {
+		return false, nil
 	}
+	columns, err := catalog.ReadColumns(ctx, s.conn, t.OID)
+	if err != nil {
+		return false, err
+	}
+	named := namedTable{OID: t.OID, Name: t.Name, Root: t.Root}
+	for _, c := range columns {
+		columnType, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
+		if err != nil {
+			return false, err
+		}
+		_, known := s.events.Modes.Codec(columnType)
+		if !known && c.PrimaryOrder == 0 && s.columns.allows(named.Qualify(c.Name)...) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 func newColumn(c catalog.Column, t catalog.Type, codec event.ColumnCodec) event.Column {

@@ -77,12 +77,37 @@ func TestColumnsAreNeitherOmittedNorLeftUnmaskedSilently(t *testing.T) {
 	h := newHarness(t,
 		"CREATE TABLE t (id int PRIMARY KEY, b box, pin int); INSERT INTO t VALUES (1)")
 	h.open()
-	h.expect("t r {id:1,pin:null}")
-	h.contains(h.log, `msg="data was lost" part="column public.t.b"`)
+	h.expect("t r {id:1,b:null,pin:null}")
 	h.open("column.mask.with.4.chars=public.t.pin")
 	h.sql("UPDATE t SET pin = 1234")
 	h.expect()
 	h.contains(h.faults(), "column.exclude.list")
 	h.open("column.exclude.list=public.t.pin")
-	h.expect("t u {id:1}")
+	h.expect("t u {id:1,b:null}")
+}
+
+func TestUnknownTypesAreTextAndReachExistingRows(t *testing.T) {
+	h := started(t, threeItems+`CREATE TYPE pair AS (a int, b int); CREATE DOMAIN couple AS pair;
+		CREATE TABLE t (id int PRIMARY KEY, c couple NOT NULL, l pg_lsn[]);
+		INSERT INTO t VALUES (1, '(1,2)', '{1/A}')`, "include.unknown.datatypes=false")
+	delete(h.settings, "include.unknown.datatypes") // the stored state is like that of release 0.6
+	h.open()
+	h.expectQuiet("t r {id:1,c:(1,2),l:{1/A}}")
+	h.open()
+	h.sql("UPDATE t SET l = NULL")
+	var optional []bool
+	h.drain(func(r connect.Record) {
+		optional = append(optional, get(r.Value, "after", "c").Schema.Optional)
+	})
+	h.equal(optional, []bool{true}) // or a registry would reject the new schema
+}
+
+func TestColumnWithADefaultIsAnnouncedByOneRow(t *testing.T) {
+	h := started(t, threeItems+createParts, "publish.via.partition.root=true")
+	h.sql("ALTER TABLE items ADD n int DEFAULT 5; ALTER TABLE parts ADD n int DEFAULT 6")
+	h.survey()
+	h.expectQuiet("items r {id:1,v:a,n:5}", "parts r {id:1,n:6}")
+	h.sql("ALTER TABLE items ADD m int")
+	h.open()
+	h.expectQuiet()
 }

@@ -30,7 +30,7 @@ func TestEventsEqualDebeziums(t *testing.T) {
 	for name, settings := range cases {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t, string(recording(t, "setup.sql")))
-			h.set("skipped.operations=t") // Debezium's default
+			h.set("skipped.operations=t", "include.unknown.datatypes=false") // Debezium's defaults
 			maps.Copy(h.settings, settings)
 			h.set("hiding.clear.keys.list=.*") // as in Debezium
 			h.open()

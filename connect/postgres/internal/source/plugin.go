@@ -104,12 +104,11 @@ var eventSettings = []connect.Setting{
 	choice("hstore.handling.mode", "The format of hstore.", "json", "map"),
 	{Name: "money.fraction.digits", Type: connect.Short, Default: "2",
 		Doc: "The decimal places of the database's currency."},
-	{Name: "include.unknown.datatypes", Type: connect.Boolean, Default: "false",
-		Doc: "Whether columns of unknown types are sent as the bytes of their text. Unknown types " +
-			"include composites, PostGIS and pgvector types, geometric types other than point, " +
-			"tsquery, jsonpath, pg_lsn and system types. If it is unset, they are omitted and a " +
-			"loss is counted. An explicit false only warns. To receive such a column, " +
-			"postgres-sink needs an existing column of that type."},
+	{Name: "include.unknown.datatypes", Type: connect.Boolean,
+		Doc: "If it is unset, columns of unknown types are sent as text. With false they are " +
+			"omitted, and with true they are the bytes of their text, as in Debezium. A key column " +
+			"is always bytes. Unknown types include composites, PostGIS and pgvector types, " +
+			"geometric types other than point, tsquery, jsonpath, pg_lsn, and arrays of these."},
 	{Name: "unavailable.value.placeholder", Default: "__debezium_unavailable_value",
 		Aliases: []string{"toasted.value.placeholder"},
 		Doc: "The text that replaces an unchanged TOAST value. It may be written as hex: and its " +

@@ -43,12 +43,21 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 		if rebases {
 			t.Rebase(c)
 		}
+		completed, err := s.startsSendingText(ctx, t)
+		if err != nil {
+			return err
+		}
+		t.UnknownAsText = s.unknownAsText
 		moved := func(entry uint32) bool {
 			return empty[entry] || slices.Contains(t.Membership, moves[entry])
 		}
 		seamless := altered && c.Parent != nil || // this task may have listed it in place of its root
 			slices.Contains(t.Membership, predecessor) || slices.ContainsFunc(c.Membership, moved)
-		for _, finding := range t.Update(c, s.latest, seamless) {
+		findings := t.Update(c, s.latest, seamless)
+		if completed {
+			findings = append(findings, finding{Kind: tableCompleted})
+		}
+		for _, finding := range findings {
 			if s.captures(t.Name, t.Root) {
 				s.resolve(t, finding, streamed[c])
 			}
@@ -180,7 +189,8 @@ func (s *source) clearsCopies(t *table, hasSnapshot bool, cause string) bool {
 // sparesOutbox reports whether a finding gets no snapshot because that would repeat messages.
 func (s *source) sparesOutbox(t *table, kind findingKind) bool {
 	gap := kind == tableLapsed || kind == tableReplaced && !t.current.Original
-	repeats := !t.Unsent && (gap || kind == tableRewritten || kind == tableRekeyed)
+	repeats := !t.Unsent &&
+		(gap || kind == tableRewritten || kind == tableRekeyed || kind == tableCompleted)
 	if !repeats || !s.isOutbox(t) {
 		return false
 	}

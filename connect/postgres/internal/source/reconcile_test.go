@@ -182,7 +182,7 @@ func TestSuspendedTableCatchesUpExactlyOnce(t *testing.T) {
 }
 
 func TestSnapshotRequestSkipsOnlyTheUndecodableChanges(t *testing.T) {
-	h := started(t, createItems+createSignals+"CREATE TABLE t (id int PRIMARY KEY, a int[])",
+	h := started(t, createItems+createSignals+"CREATE TABLE t (id int PRIMARY KEY, a json[])",
 		signalSettings...)
 	h.sql(`INSERT INTO t VALUES (1, NULL), (2, '{{1}}'); DELETE FROM t WHERE id = 1;
 		UPDATE t SET a = NULL; INSERT INTO items VALUES (1)`)

@@ -136,7 +136,7 @@ func TestSnapshotLocksOneTableAndFollowsMigrationsOfTheOthers(t *testing.T) {
 
 func TestSnapshotContinuesPastABadTableAndKeepsFinishedOnes(t *testing.T) {
 	h := newHarness(t, threeItems+`CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
-		CREATE TABLE bad (id int PRIMARY KEY, a int[]); INSERT INTO bad VALUES (1, '{{1}}'), (2, NULL)`)
+		CREATE TABLE bad (id int PRIMARY KEY, a json[]); INSERT INTO bad VALUES (1, '{{1}}'), (2, NULL)`)
 	h.open("max.batch.size=1")
 	h.expectNext("a r {id:1}")
 	h.open()

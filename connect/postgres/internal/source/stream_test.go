@@ -73,16 +73,16 @@ func TestUnchangedTOASTIsNeverNull(t *testing.T) {
 
 func TestValuesOutsideTheirSchema(t *testing.T) {
 	h := newHarness(t, `CREATE TYPE mood AS ENUM ('ok');
-		CREATE TABLE t (id int PRIMARY KEY, n numeric(3,1) NOT NULL DEFAULT 1, m mood[])`)
+		CREATE TABLE t (id int PRIMARY KEY, n numeric(3,1) NOT NULL DEFAULT 1, m mood[], j json[])`)
 	h.open()
 	h.sql("INSERT INTO t VALUES (1, 'NaN', '{ok,NULL}')")
-	h.expect("t c {id:1,n:null,m:[ok,null]}")
+	h.expect("t c {id:1,n:null,m:[ok,null],j:null}")
 	h.contains(h.log, "set decimal.handling.mode=string")
-	h.sql("INSERT INTO t VALUES (2, 2, '{{ok}}')")
+	h.sql("INSERT INTO t VALUES (2, 2, '{{ok},{ok}}', '{{1}}')")
 	h.expect()
-	h.contains(h.faults(), "decode column public.t.m at LSN")
-	h.open("column.exclude.list=public.t.m")
-	h.expect("t c {id:2,n:2.0}")
+	h.contains(h.faults(), "decode column public.t.j at LSN")
+	h.open("column.exclude.list=public.t.j")
+	h.expect("t c {id:2,n:2.0,m:[ok,ok]}")
 }
 
 func TestSkippedOperationsAndMessagePrefixes(t *testing.T) {

@@ -36,6 +36,8 @@ type tableState struct {
 	Added     bool                       `json:"added,omitempty"`
 	Leaves    map[uint32]catalog.Storage `json:"leaves,omitempty"`
 	Generated bool                       `json:"generated,omitempty"` // it has published ones
+	// UnknownAsText reports that its events have the columns of unknown types, as text.
+	UnknownAsText bool `json:"unknownAsText,omitempty"`
 
 	// Columns has the last number of each column name, even of dropped columns, which a copy keeps.
 	Columns map[string]int    `json:"columns,omitempty"`

@@ -7,7 +7,7 @@ import (
 )
 
 func TestTransactionMetadataIsExactAcrossRestarts(t *testing.T) {
-	h := newHarness(t, createItems+"CREATE TABLE other (id int PRIMARY KEY, grid int[])",
+	h := newHarness(t, createItems+"CREATE TABLE other (id int PRIMARY KEY, grid json[])",
 		"provide.transaction.metadata=true", "max.batch.size=1", "tombstones.on.delete=false")
 	h.open()
 	for h.source.snapshot != nil || h.source.returned.snapshot {

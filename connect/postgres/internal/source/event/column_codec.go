@@ -128,6 +128,9 @@ func newCodec(t data.Type, name, zero string, decode func(string) (any, error)) 
 	return c
 }
 
+// Text returns a codec that passes on PostgreSQL's text format.
+func (m ColumnModes) Text() ColumnCodec { return m.text("", "") }
+
 func (m ColumnModes) text(name, computed string) ColumnCodec {
 	c := newCodec(data.TypeString, name, "", func(text string) (any, error) { return text, nil })
 	c.Unavailable, c.computed = m.Placeholder, computed

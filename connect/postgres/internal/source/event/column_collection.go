@@ -7,14 +7,21 @@ import (
 	"odradek/connect/data"
 )
 
-var errDimensions = errors.New("multidimensional arrays are not supported")
+var errDimensions = errors.New("multidimensional arrays of this type are not supported")
 
+// array flattens a multidimensional array, whose note has its shape. A sink cannot use that note if
+// it stores the elements as JSON.
 func (m ColumnModes) array(element ColumnCodec) ColumnCodec {
+	asJSON := element.Schema.Type >= data.TypeArray || element.Schema.Name == "io.debezium.data.Json"
 	c := newCodec(data.TypeArray, "", "{}", func(text string) (any, error) {
+		if asJSON && isMultidimensional(text) {
+			return nil, errDimensions
+		}
 		return decodeArray(text, element.Decode)
 	})
 	c.Lossy = func(text string) bool {
-		lossy := strings.HasPrefix(text, "[") // the lower bound is not 1
+		hasBounds := strings.HasPrefix(text, "[") // a lower bound is not 1
+		lossy := hasBounds || isMultidimensional(text)
 		if element.Lossy != nil {
 			_, _ = decodeArray(text, func(item string) (any, error) { // Decode reports any error
 				lossy = lossy || element.Lossy(item)
@@ -42,6 +49,11 @@ func (m ColumnModes) array(element ColumnCodec) ColumnCodec {
 	return c
 }
 
+func isMultidimensional(array string) bool {
+	_, elements, _ := strings.Cut(array, "{")
+	return strings.HasPrefix(elements, "{")
+}
+
 func decodeArray(text string, decode func(string) (any, error)) (any, error) {
 	_, text, opened := strings.Cut(text, "{") // skips bounds such as [0:2]=
 	text, closed := strings.CutSuffix(text, "}")
@@ -50,10 +62,7 @@ func decodeArray(text string, decode func(string) (any, error)) (any, error) {
 	}
 	values := []any{}
 	for text != "" {
-		if text[0] == '{' {
-			return nil, errDimensions
-		}
-		item, rest, null, err := cutItem(text, ",")
+		item, rest, null, err := cutItem(strings.TrimLeft(text, "{"), ",")
 		var value any
 		if err == nil && !null {
 			value, err = decode(item)
@@ -61,7 +70,8 @@ func decodeArray(text string, decode func(string) (any, error)) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		values, text = append(values, value), rest
+		values = append(values, value)
+		text = strings.TrimLeft(rest, "},")
 	}
 	return values, nil
 }
@@ -70,6 +80,7 @@ func decodeArray(text string, decode func(string) (any, error)) (any, error) {
 func cutItem(text, separator string) (item, rest string, null bool, err error) {
 	if !strings.HasPrefix(text, `"`) {
 		item, rest, _ = strings.Cut(text, separator)
+		item = strings.TrimRight(item, "}") // the end of an inner array
 		return item, rest, item == "NULL", nil
 	}
 	var unquoted strings.Builder
