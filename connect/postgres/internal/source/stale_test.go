@@ -26,6 +26,7 @@ func TestTruncateRemovesRowsWhoseDeletesWereMissed(t *testing.T) {
 
 func TestNoTruncateWhereTheSnapshotCouldNotRestoreACopy(t *testing.T) {
 	const overrides = "snapshot.select.statement.overrides"
+	query := []string{overrides + "=public.items", overrides + ".public.items=TABLE items"}
 	for name, c := range map[string]struct {
 		settings []string
 		losses   int
@@ -33,7 +34,7 @@ func TestNoTruncateWhereTheSnapshotCouldNotRestoreACopy(t *testing.T) {
 		"routed":            {nil, 1},
 		"truncates skipped": {[]string{"skipped.operations=t"}, 1},
 		"deletes skipped":   {[]string{"skipped.operations=d"}, 0},
-		"query":             {[]string{overrides + "=public.items", overrides + ".public.items=TABLE items"}, 1},
+		"query":             {query, 1},
 	} {
 		h := started(t, threeItems+publishItems, c.settings...)
 		h.source.task.Reroutes = name == "routed"
