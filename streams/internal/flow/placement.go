@@ -98,8 +98,8 @@ func (p *placement[K]) settled(in *placedInput[K]) bool {
 
 // observe checks a key of an input.
 func (p *placement[K]) observe(in *placedInput[K], key K) {
-	p.sample()
 	p.checkSpelling(in, key) // first, because its error is more specific
+	p.sample()
 	p.learn(in, key, false)
 	p.review(in)
 	p.witness.add(in.list, key)
