@@ -48,7 +48,8 @@ func TestStepsAfterAnOwnInput(t *testing.T) {
 		from := func(t *streams.Topology, _ stream) stream { return streams.From(t, "own", text, text) }
 		g := build(from)
 		_, err := g.Deploy(&manifest.Topology{})
-		if refused := strings.Contains(fmt.Sprint(err), `time order of topic "own"`); refused != c.refused {
+		refused := strings.Contains(fmt.Sprint(err), `time order of topic "own"`)
+		if refused != c.refused {
 			t.Errorf("%s: the error is %v", name, err)
 		}
 		if _, err := g.Deploy(new(g.Describe())); err != nil || !g.HasVariants() {
