@@ -19,16 +19,18 @@ func TestDelayMeter(t *testing.T) {
 	options := []kgo.Opt{kgo.SeedBrokers(nodes.Addrs()...)}
 	source := suite.Must(dialCluster(ctx, options))
 	defer source.Close()
-	m := &delayMeter{source: source, emptyUntil: nextByPartition{}}
+	var caughtUp time.Time
+	task := &connect.Task{OnCaughtUp: func(at time.Time) { caughtUp = at }}
+	m := newDelayMeter(task)
+	step := func(position int64) { m.step(source, task, nextByPartition{{Topic: "t"}: position}) }
 	expect := func(what string, position int64, want bool) {
 		t.Helper()
 		began := time.Now()
-		caughtUp := false
-		task := &connect.Task{OnCaughtUp: func(at time.Time) { caughtUp = !at.Before(began) }}
-		m.marks = nil
-		m.step(ctx, task, nextByPartition{{Topic: "t"}: position})
-		if caughtUp != want {
-			t.Fatalf("%s: caught up is %v", what, caughtUp)
+		for range 3 { // to reach the previous note, and then a new one
+			step(position)
+		}
+		if caughtUp.Before(began) == want {
+			t.Fatalf("%s: caught up at %v, began at %v", what, caughtUp, began)
 		}
 	}
 	producer := suite.Must(kgo.NewClient(append(options, kgo.TransactionalID("p"))...))
@@ -49,8 +51,16 @@ func TestDelayMeter(t *testing.T) {
 	expect("a copied record", 2, true)
 	produce(kgo.TryAbort, 4)
 	expect("offsets without a record to copy", 2, true)
+	produce(kgo.TryCommit, 6)
+	step(4)
+	produce(kgo.TryCommit, 8)
+	noted := m.notedAt
+	step(6)
+	if !caughtUp.Equal(noted) {
+		t.Fatalf("behind a busy source: caught up at %v, want %v", caughtUp, noted)
+	}
 	source.Close()
-	expect("an unreachable source", 4, false)
+	expect("an unreachable source", 8, false)
 }
 
 func TestUncommittedRecordsAreNotCopiedYet(t *testing.T) {
@@ -61,17 +71,5 @@ func TestUncommittedRecordsAreNotCopiedYet(t *testing.T) {
 	g.rewindToCommitted(positions)
 	if positions[p.TopicPartition] != 3 {
 		t.Errorf("got %v", positions)
-	}
-}
-
-func TestALongDelayNeedsFewMarks(t *testing.T) {
-	var m delayMeter
-	for age := time.Duration(0); age < 24*time.Hour; age += delayInterval {
-		if now := (time.Time{}).Add(age); m.needsMark(now) {
-			m.marks = append(m.marks, endMark{at: now})
-		}
-	}
-	if len(m.marks) >= 50 {
-		t.Errorf("%d marks", len(m.marks))
 	}
 }

@@ -45,7 +45,7 @@ type source struct {
 	discovery   discovery
 	settings    topicSettings
 	progress    progress
-	delay       delayMeter
+	delay       *delayMeter
 	inbound     inboundMaps
 	targetLogs  clusterLogs
 	origin      connect.Header
@@ -96,7 +96,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
 		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
 		origins: newOrigins(l), origin: connect.Header{Key: originHeader, Value: []byte(l.source.ID)},
-		goals: schedule{enabled: true, interval: goalInterval},
+		goals: schedule{enabled: true, interval: goalInterval}, delay: newDelayMeter(task),
 		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
 			retryAt: time.Now(), failed: failedParts{}}}
 	if err = s.loadOffsets(); err == nil {
@@ -410,7 +410,6 @@ func (s *source) Committed(_ context.Context, commit connect.Commit) error {
 
 // Close implements connect.Source.
 func (s *source) Close() error {
-	s.delay.close()
 	s.consumer.Close()
 	return errors.Join(s.progress.flush(), s.link.Close())
 }
