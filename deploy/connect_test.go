@@ -61,7 +61,6 @@ func TestConnectorAlerts(t *testing.T) {
 
 	onSource("odradek topics delete users --yes; odradek topics create users")
 	p.await(`ALERTS{alertname="OdradekConnectorHalted",alertstate="firing",connector="mirror"}`)
-	p.await(`odradek_connect_part_stopped{part="topic users",halted="true"}`)
 	onSource("seq 4 | odradek produce orders")
 	p.await("odradek_connect_records_total == 9")
 }

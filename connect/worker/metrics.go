@@ -116,19 +116,13 @@ func (e *exposition) writeTasks(now time.Time) {
 	e.family("task_state", "gauge", "1 for the task's state, and 0 for the others.")
 	for _, t := range e.tasks {
 		for _, state := range taskStates {
-			e.sample(t, zeroOrOne(t.State == state), "state", string(state))
+			e.sampleWith(t, `,state="`+string(state)+`"`, zeroOrOne(t.State == state))
 		}
 	}
 	e.family("task_halted", "gauge", "1 if the task or a part of it waits for an operator.")
 	for _, t := range e.tasks {
 		hasHaltedPart := slices.ContainsFunc(t.Parts, func(p control.Part) bool { return p.Halted })
 		e.sample(t, zeroOrOne(t.Halted || hasHaltedPart))
-	}
-	e.family("part_stopped", "gauge", "1 for each stopped table, topic, partition or file, up to 50.")
-	for _, t := range e.tasks {
-		for _, p := range t.Parts {
-			e.sample(t, 1, "part", p.Name, "halted", fmt.Sprint(p.Halted))
-		}
 	}
 	e.counter("records", "Records committed.",
 		func(t herder.TaskSnapshot) int64 { return t.Records })
@@ -165,14 +159,11 @@ func (e *exposition) family(name, kind, help string) {
 	fmt.Fprintf(e.out, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n", e.name, help, kind)
 }
 
-// sample writes a series of a task. labels has further names and values, in turn.
-func (e *exposition) sample(t herder.TaskSnapshot, value int64, labels ...string) {
-	connector := labelEscapes.Replace(t.Connector)
-	fmt.Fprintf(e.out, `%s{connector="%s",task="%d"`, e.name, connector, t.Index)
-	for pair := range slices.Chunk(labels, 2) {
-		fmt.Fprintf(e.out, `,%s="%s"`, pair[0], labelEscapes.Replace(pair[1]))
-	}
-	fmt.Fprintf(e.out, "} %d\n", value)
+func (e *exposition) sample(t herder.TaskSnapshot, value int64) { e.sampleWith(t, "", value) }
+
+func (e *exposition) sampleWith(t herder.TaskSnapshot, moreLabels string, value int64) {
+	fmt.Fprintf(e.out, `%s{connector="%s",task="%d"%s} %d`+"\n",
+		e.name, labelEscapes.Replace(t.Connector), t.Index, moreLabels, value)
 }
 
 func zeroOrOne(condition bool) int64 {

@@ -44,7 +44,7 @@ func TestMetricsShowAHaltedPartOfARunningTask(t *testing.T) {
 		case 1:
 			return nil, errors.New("not yet")
 		case 2:
-			t.FailPart("table \"a\nb\"", connect.Halt(errors.New("restored")))
+			t.FailPart("table a", connect.Halt(errors.New("restored")))
 			t.FailPart("table c", errors.New("locked"))
 			t.ReportLoss("table d", errors.New("dropped"))
 		}
@@ -56,8 +56,6 @@ func TestMetricsShowAHaltedPartOfARunningTask(t *testing.T) {
 	f.put(w, name, "counter errors.retry.timeout=-1")
 	f.awaitSeries(config.Metrics, "worker_ready 1", "task_halted"+labels+"} 1",
 		"task_state"+labels+`,state="FAILED"} 1`, "task_state"+labels+`,state="RUNNING"} 0`,
-		"part_stopped"+labels+`,part="table \"a\nb\"",halted="true"} 1`,
-		"part_stopped"+labels+`,part="table c",halted="false"} 1`,
 		"records_total"+labels+"} 8", "losses_total"+labels+"} 1", "retries_total"+labels+"} 1",
 		"failures_total"+labels+"} 2", "rejected_records_total"+labels+"} 0")
 

@@ -453,7 +453,7 @@ var otherPrograms = []struct {
 			"Counters start from 0 when a task moves, or when you restart or reconfigure its connector.",
 		file:   "connect/worker/metrics.go",
 		prefix: "odradek_connect_",
-		labels: map[string]string{"task_state": "state", "part_stopped": "part halted"},
+		labels: map[string]string{"task_state": "state"},
 	},
 	{
 		title: "Streams",
