@@ -27,13 +27,16 @@ type Codec[T any] struct {
 	subject  string
 	kind     schema.Type
 	err      error
+	define   func(ctx context.Context, application string) (schema.Definition, error)
+
+	application string   // set by ForInternalData
+	internal    sync.Map // from an application to its *Codec[T]
 
 	// These can need the registry, for references. Their first success is kept.
-	format lazy[format[T]]
-	define func(ctx context.Context, application string) (schema.Definition, error)
+	format     lazy[format[T]]
+	definition lazy[*serde.Writer]
 
-	output       registration
-	internal     sync.Map // from an application to its *internalCodec[T]
+	written      atomic.Pointer[written]
 	decoders     sync.Map // from decoderKey to *decoder[T]
 	decoderBytes atomic.Int64
 }
@@ -46,13 +49,6 @@ type format[T any] interface {
 	// written returns the message of a registered schema that append encodes, and a description of
 	// what in the schema decides the payload's bytes.
 	written(registered schema.Schema) (_ schema.Message, layout string, _ error)
-}
-
-// registration is the state of encoding for one purpose.
-type registration struct {
-	application string // empty for output
-	writer      atomic.Pointer[serde.Writer]
-	written     atomic.Pointer[written]
 }
 
 // written is the codec's own schema in the registry.
@@ -99,6 +95,7 @@ func (l *lazy[V]) get(ctx context.Context) (V, error) {
 
 func newCodec[T any](r *Registry, subject string, kind schema.Type, list []Option) *Codec[T] {
 	c := &Codec[T]{registry: r, subject: subject, kind: kind}
+	c.definition.compute = c.writer
 	for _, option := range list {
 		option(&c.options)
 	}
@@ -137,24 +134,17 @@ func (c *Codec[T]) withText(text string, bind func(schema.Schema) (format[T], er
 	return c
 }
 
-func (c *Codec[T]) writer(ctx context.Context, r *registration) (*serde.Writer, error) {
-	if w := r.writer.Load(); w != nil {
-		return w, nil
-	}
-	d, err := c.define(ctx, r.application)
-	if err != nil {
-		return nil, err
-	}
+func (c *Codec[T]) writer(ctx context.Context) (*serde.Writer, error) {
+	d, err := c.define(ctx, c.application)
 	w := &serde.Writer{Subject: c.subject, Definition: d,
 		Register: !c.lookupOnly, Normalize: c.normalize, IgnoreRules: c.ignoreRules}
-	if r.application != "" { // the rules of the codec's subject still apply
+	if c.application != "" { // the rules of the codec's subject still apply
 		w.Submit = func(ctx context.Context, d schema.Definition) (int, error) {
-			v, err := c.findOrRegister(ctx, r.application, c.subject, d)
+			v, err := c.findOrRegister(ctx, c.application, c.subject, d)
 			return v.ID, err
 		}
 	}
-	r.writer.CompareAndSwap(nil, w)
-	return r.writer.Load(), nil
+	return w, err
 }
 
 // explainRule adds the remedy to an error about a rule.
@@ -193,13 +183,13 @@ func (c *Codec[T]) load(ctx context.Context) (f format[T], err error) {
 }
 
 // register returns the format, and the codec's schema in the registry.
-func (c *Codec[T]) register(ctx context.Context, r *registration) (format[T], *written, error) {
+func (c *Codec[T]) register(ctx context.Context) (format[T], *written, error) {
 	f, err := c.load(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	var entry *serde.Entry
-	writer, err := c.writer(ctx, r)
+	writer, err := c.definition.get(ctx)
 	if err == nil {
 		entry, err = c.serde.ByWriter(ctx, writer)
 	}
@@ -209,14 +199,14 @@ func (c *Codec[T]) register(ctx context.Context, r *registration) (format[T], *w
 	if err != nil {
 		return nil, nil, c.ownError(explainRule(err))
 	}
-	w := r.written.Load()
+	w := c.written.Load()
 	if w == nil || w.entry != entry {
 		message, _, err := f.written(entry.Schema)
 		if err != nil {
 			return nil, nil, c.ownError(err)
 		}
 		w = &written{entry, serde.AppendPrefix(nil, entry.ID, message)}
-		r.written.Store(w)
+		c.written.Store(w)
 	}
 	return f, w, nil
 }
@@ -226,7 +216,7 @@ func (c *Codec[T]) register(ctx context.Context, r *registration) (format[T], *w
 func (c *Codec[T]) Register(ctx context.Context) (id int, err error) {
 	var w *written
 	if err := c.registry.await(ctx, func() (err error) {
-		_, w, err = c.register(ctx, &c.output)
+		_, w, err = c.register(ctx)
 		return err
 	}); err != nil {
 		return 0, err
@@ -236,11 +226,7 @@ func (c *Codec[T]) Register(ctx context.Context) (id int, err error) {
 
 // Append implements streams.Codec. Equal values give equal bytes.
 func (c *Codec[T]) Append(dst []byte, value T) ([]byte, error) {
-	return c.append(&c.output, dst, value)
-}
-
-func (c *Codec[T]) append(r *registration, dst []byte, value T) ([]byte, error) {
-	f, w, err := c.register(context.Background(), r)
+	f, w, err := c.register(context.Background())
 	if err != nil {
 		return dst, err
 	}

@@ -10,27 +10,17 @@ import (
 	"odradek/streams/internal/flow"
 )
 
-// internalCodec is a codec as one application uses it for its stores and repartition topics. They
-// often inherit the codec of an input, whose subject is its producer's. A version that the
-// application added there could be incompatible, or become the latest one that others write with.
-type internalCodec[T any] struct {
-	*Codec[T]
-	own registration
-}
-
-// ForInternalData is for package streams. It returns the codec for an application's own data.
+// ForInternalData is for package streams. It returns the codec as an application uses it for its
+// stores and repartition topics. They often inherit the codec of an input, whose subject is its
+// producer's. A version that the application added there could be incompatible, or become the
+// latest one that others write with.
 func (c *Codec[T]) ForInternalData(application string) flow.Codec[T] {
-	internal, known := c.internal.Load(application)
-	if !known {
-		internal, _ = c.internal.LoadOrStore(application,
-			&internalCodec[T]{Codec: c, own: registration{application: application}})
-	}
-	return internal.(*internalCodec[T])
-}
-
-// Append implements streams.Codec.
-func (c *internalCodec[T]) Append(dst []byte, value T) ([]byte, error) {
-	return c.append(&c.own, dst, value)
+	own := &Codec[T]{options: c.options, registry: c.registry, client: c.client, serde: c.serde,
+		subject: c.subject, kind: c.kind, err: c.err, define: c.define, application: application}
+	own.format.compute = c.format.get
+	own.definition.compute = own.writer
+	shared, _ := c.internal.LoadOrStore(application, own) // by all tasks
+	return shared.(*Codec[T])
 }
 
 // findOrRegister returns the version of a schema in a subject. It registers a missing schema there,

@@ -3,12 +3,14 @@ package schemas
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/registry"
 	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
@@ -71,6 +73,21 @@ func TestInternalDataUsesASchemaThatTheSubjectHas(t *testing.T) {
 	if latestVersion(t, r, "app-in-internal-value") != 0 {
 		t.Error("the application has a subject")
 	}
+}
+
+func TestDeletingTheInternalSubjectAdmitsAnIncompatibleSchema(t *testing.T) {
+	r := InMemory()
+	suite.Must(Avro[item](r, "in-value", readerSchema).ForInternalData("app").Append(nil, item{}))
+	encode := func() error {
+		_, err := Avro[string](r, "in-value", `"string"`).ForInternalData("app").Append(nil, "")
+		return err
+	}
+	if err := encode(); err == nil || !strings.Contains(err.Error(), "delete that subject") {
+		t.Fatalf("got %v", err)
+	}
+	memory := r.open().(*registry.Registry)
+	suite.Must(memory.DeleteSubject(t.Context(), "app-in-internal-value", false))
+	suite.NoError(t, encode())
 }
 
 func TestInternalDataLeavesTheSubjectsOfImportsAlone(t *testing.T) {
