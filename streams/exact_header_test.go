@@ -9,10 +9,13 @@ import (
 	"odradek/streams/streamstest"
 )
 
+// TestChecksumsAreThoseOfStreams in connect/internal/exact ties the checksums to the source's.
 func TestExactTextDoesNotOutliveItsField(t *testing.T) {
 	const (
 		term  = `{"path":["value","after","term"],"type":"interval","text":"1 mon","crc":[3387604828]}`
 		rate  = `{"path":["value","after","rate"],"type":"numeric","text":"NaN","crc":[0]}`
+		price = `{"path":["value","price"],"type":"numeric","text":"1.50","crc":[2482089462]}`
+		list  = `{"path":["value","list"],"type":"numeric","text":"{NaN,1.1}","crc":[1287464299]}`
 		toast = `{"path":["value","after","body"],"unchanged":true}`
 		row   = `{"after":{"term":26298,"rate":null,"name":"a"}}`
 	)
@@ -23,6 +26,8 @@ func TestExactTextDoesNotOutliveItsField(t *testing.T) {
 		{"unchanged", row, row, []string{term, rate}, []string{term, rate}},
 		{"another field", row, `{"after":{"rate":null,"term":26298}}`,
 			[]string{term, rate}, []string{term, rate}},
+		{"another spelling", row, `{"price":{"value":"Dw==","scale":1},"list":[null,1.10]}`,
+			[]string{price, list}, []string{price, list}},
 		{"without its schema", `{"schema":{},"payload":` + row + `}`, "\x00\x00\x00\x00\x01" + row,
 			[]string{term}, []string{term}},
 		{"masked", row, `{"after":{"term":0,"rate":null}}`,

@@ -33,6 +33,24 @@ func TestNoteAppliesOnlyToTheValueSent(t *testing.T) {
 	}
 }
 
+// TestExactTextDoesNotOutliveItsField in package streams expects the same checksums.
+func TestChecksumsAreThoseOfStreams(t *testing.T) {
+	decimal := &data.Schema{Type: data.TypeStruct, Fields: []data.Field{
+		{Name: "scale", Schema: &data.Schema{Type: data.TypeInt32}},
+		{Name: "value", Schema: &data.Schema{Type: data.TypeBytes}}}}
+	for want, sent := range map[uint32]data.Value{
+		0:          {},
+		3387604828: {Data: int64(26298)},
+		1287464299: {Data: []any{nil, 1.1}},
+		2482089462: {Schema: decimal,
+			Data: &data.Struct{Schema: decimal, Values: []any{int32(1), []byte{15}}}},
+	} {
+		if got := NewNote(nil, "", "", sent).sums[0]; got != want {
+			t.Errorf("%v: got %d, want %d", sent.Data, got, want)
+		}
+	}
+}
+
 func TestUnchanged(t *testing.T) {
 	var notes Notes
 	for _, path := range [][]string{{Value, "absent"}, {Value, "set"}, {Value, "nested", "a"}} {
