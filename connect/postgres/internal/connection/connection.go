@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -36,7 +35,7 @@ type Options struct {
 	SSLRootCert, SSLCert, SSLKey string
 	// ConnectTimeout is 10 seconds by default.
 	ConnectTimeout time.Duration
-	// Parameters are startup parameters such as "replication". They override Open's defaults.
+	// Parameters are settings, or "replication" or "options". They override Open's defaults.
 	Parameters map[string]string
 }
 
@@ -88,7 +87,20 @@ func Open(ctx context.Context, o Options, files Files) (*pgconn.PgConn, error) {
 		// handshake that the server rejected.
 		return nil, fmt.Errorf("connect to %s port %d: %w", o.Host, o.Port, cause)
 	}
-	return conn, err
+	if err != nil {
+		return nil, err
+	}
+	startup, later := o.parameters()
+	if startup["replication"] == "" {
+		err = checkPooling(ctx, conn, config) // before the settings can reach other clients
+	}
+	if err == nil {
+		err = configure(ctx, conn, later)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("connect to %s port %d: %w", o.Host, o.Port, err), Close(conn))
+	}
+	return conn, nil
 }
 
 func (o Options) config(files Files) (*pgconn.Config, error) {
@@ -106,10 +118,7 @@ func (o Options) config(files Files) (*pgconn.Config, error) {
 	// Keepalives detect a server that has lost power within about a minute.
 	dialer := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Count: 3}}
 	c.DialFunc = dialer.DialContext
-	c.RuntimeParams = map[string]string{"application_name": "odradek", "client_encoding": "UTF8",
-		"DateStyle": "ISO", "TimeZone": "UTC", "bytea_output": "hex", "extra_float_digits": "3",
-		"standard_conforming_strings": "on"}
-	maps.Copy(c.RuntimeParams, o.Parameters)
+	c.RuntimeParams, _ = o.parameters()
 	if o.SSLMode == "disable" {
 		return c, nil
 	}

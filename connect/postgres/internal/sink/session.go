@@ -2,6 +2,7 @@ package sink
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 
@@ -20,7 +21,8 @@ const (
 	sharedDDLLock = "SELECT pg_advisory_xact_lock_shared(x'6f64726164656b'::bigint)"
 	// inspectSession also limits how long a locked table delays the others.
 	inspectSession = `SELECT current_schema(), current_setting('transaction_read_only')::bool,
-		CASE current_setting('lock_timeout') WHEN '0' THEN set_config('lock_timeout', '5s', false) END`
+		CASE current_setting('lock_timeout') WHEN '0' THEN set_config('lock_timeout', '5s', false) END,
+		pg_backend_pid()`
 )
 
 // session is a task's connection.
@@ -29,6 +31,8 @@ type session struct {
 	task   *connect.Task
 	conn   *pgconn.PgConn
 	schema string
+	// backend is the ID of the server process.
+	backend string
 	// statements maps SQL to the name of its prepared statement.
 	statements map[string]string
 	// temporary means that an optional ownTable lasts only as long as the session.
@@ -68,6 +72,7 @@ func (s *session) connect(ctx context.Context, host connection.Options) (err err
 			"or correct currentSchema in connection.url")
 	default:
 		s.schema = rows[0][0]
+		s.backend = rows[0][3]
 		return nil
 	}
 	return errors.Join(err, s.close())
@@ -115,7 +120,8 @@ func (s *session) prepareSQL(ctx context.Context, sql string, oids []uint32) (st
 	key := fmt.Sprint(sql, oids)
 	name, prepared := s.statements[key]
 	if !prepared {
-		name = fmt.Sprint("s", len(s.statements))
+		// Behind an undetected pooler, the name must not mean another client's statement.
+		name = fmt.Sprintf("odradek_%.16x", sha256.Sum256([]byte(key)))
 		if _, err := s.conn.Prepare(ctx, name, sql, oids); err != nil {
 			return "", err
 		}
