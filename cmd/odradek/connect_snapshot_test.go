@@ -29,13 +29,13 @@ func TestConnectSnapshotReachesARun(t *testing.T) {
 		database.user=%s
 		database.password=%s
 		database.dbname=postgres
-		topic.prefix=shop
+		topic.prefix=db
 		snapshot.mode=no_data`, server.Port, server.User, server.Password)))
 	defer stopConnect(t, p)
 	p.awaitLog(t, "(replication started)")
 	for _, c := range []struct{ args, want string }{
 		{"shop public.t public.typo", "public.typo matches no captured table"},
-		{"shop public.t --wait --json", `"state":"IDLE","rows":3`},
+		{"db public.t --wait --json", `"state":"IDLE","rows":3`},
 	} {
 		if got := b.runLine(t, "odradek connect snapshot "+c.args); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s", c.args, got)

@@ -29,7 +29,8 @@ func snapshotCommand(c *cli.Console) *cobra.Command {
 		Use:   "snapshot CONNECTOR [TABLE...] [flags]",
 		Short: "Send the rows of PostgreSQL tables again, while changes keep streaming",
 		Long: `Start an incremental snapshot in a running PostgreSQL source. TABLE is SCHEMA.TABLE or a
-regular expression. Without a table, list the unfinished snapshots.
+regular expression. Without a table, list the unfinished snapshots. With tables, CONNECTOR can also
+be the source's topic.prefix.
 
 The request travels through the Kafka cluster, so it reaches the connectors of both "worker" and
 "run". The command returns when the connector has stored the request.`,

@@ -37,6 +37,9 @@ func (s *source) readCommands(ctx context.Context) error {
 				return err
 			}
 		}
+		if string(r.Key) != s.task.Connector && !s.capturesAll(request) {
+			continue // it is for another connector with the same topic.prefix, or with that name
+		}
 		kept := s.signals.responses[max(0, len(s.signals.responses)-responsesMax):]
 		s.urgent = true
 		s.signals.responses = append(kept, response{s.serve(request), s.batches + 1, false})
@@ -44,12 +47,23 @@ func (s *source) readCommands(ctx context.Context) error {
 	return nil
 }
 
-// serve executes a request, but only if each of its patterns matches a table.
-func (s *source) serve(request connectapi.SnapshotRequest) connectapi.SnapshotResponse {
+func requestSignal(request connectapi.SnapshotRequest) signal {
 	parsed := signal{Type: request.Type}
 	for _, text := range request.Tables {
 		parsed.Tables = append(parsed.Tables, newTablePattern(text))
 	}
+	return parsed
+}
+
+// capturesAll reports whether a request has patterns, and each matches a table.
+func (s *source) capturesAll(request connectapi.SnapshotRequest) bool {
+	_, unmatched := s.matchTables(requestSignal(request))
+	return len(request.Tables) > 0 && unmatched == nil
+}
+
+// serve executes a request, but only if each of its patterns matches a table.
+func (s *source) serve(request connectapi.SnapshotRequest) connectapi.SnapshotResponse {
+	parsed := requestSignal(request)
 	tables, err := s.matchTables(parsed)
 	if err == nil && request.Type != "" {
 		err = s.execute(parsed, tables)

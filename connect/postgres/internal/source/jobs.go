@@ -209,6 +209,9 @@ func (s *source) sendChunk(t *table) (err error) {
 			rows++
 		}
 	}
+	if err == nil {
+		s.announceChunk(t, start)
+	}
 	if s.attribute(t, t.OID, start); err != nil {
 		return s.failJob(t, s.partialReadError(t, err), afterPartialRead)
 	}

@@ -22,15 +22,18 @@ const (
 	signalsPerPoll = 100
 )
 
-// signalTopic reads the records with one key from a topic, which need not exist.
+// signalTopic reads the records with certain keys from a topic, which need not exist.
 type signalTopic struct {
 	*kgo.Client
-	name, key string
-	retryAt   time.Time // set while the topic is not read for lack of an ACL
+	name    string
+	keys    []string
+	retryAt time.Time // set while the topic is not read for lack of an ACL
 }
 
 // openSignalTopic starts reading at an offset of each partition.
-func openSignalTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*signalTopic, error) {
+func openSignalTopic(options []kgo.Opt, name string, from kgo.Offset, keys ...string) (
+	*signalTopic, error,
+) {
 	client, err := franz.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
 		kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepRetryableFetchErrors(), kgo.DefaultProduceTopic(name),
@@ -39,7 +42,7 @@ func openSignalTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*sig
 	if err != nil {
 		return nil, err
 	}
-	return &signalTopic{Client: client, name: name, key: key}, nil
+	return &signalTopic{Client: client, name: name, keys: keys}, nil
 }
 
 // poll returns the records that have arrived, and any permanent error, without waiting.
@@ -65,7 +68,8 @@ func (t *signalTopic) poll() (records []*kgo.Record, failure error) {
 		}
 	})
 	fetches.EachRecord(func(r *kgo.Record) {
-		if key := string(r.Key); key == t.key || key == `"`+t.key+`"` {
+		matches := func(key string) bool { return string(r.Key) == key || string(r.Key) == `"`+key+`"` }
+		if slices.ContainsFunc(t.keys, matches) {
 			records = append(records, r)
 		}
 	})

@@ -21,7 +21,7 @@ func TestDeniedTopicIsRetriedOnlyAfterADelay(t *testing.T) {
 		nodetest.Setting("allow.everyone.if.no.acl.found", "true"), nodetest.Setting(
 			"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
 	topic, err := openSignalTopic(
-		[]kgo.Opt{kgo.SeedBrokers(cluster.Addrs()...)}, "signals", "db", kgo.NewOffset())
+		[]kgo.Opt{kgo.SeedBrokers(cluster.Addrs()...)}, "signals", kgo.NewOffset(), "db")
 	if err != nil {
 		t.Fatal(err)
 	}

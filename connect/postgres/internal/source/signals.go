@@ -45,7 +45,7 @@ func (s *source) openSignals(offset map[string]any) (err error) {
 		return nil
 	}
 	s.signals.commands, err = openSignalTopic(
-		options, connectapi.SnapshotTopic, s.task.Connector, kgo.NewOffset().AtEnd())
+		options, connectapi.SnapshotTopic, kgo.NewOffset().AtEnd(), s.task.Connector, s.events.Prefix)
 	if err != nil || s.signalTopic == "" {
 		return err
 	}
@@ -55,7 +55,7 @@ func (s *source) openSignals(offset map[string]any) (err error) {
 		s.signals.cursor, s.urgent = signalCursor{Since: time.Now().UnixMilli()}, true
 	}
 	s.signals.topic, err = openSignalTopic(
-		options, s.signalTopic, s.events.Prefix, kgo.NewOffset().AtStart())
+		options, s.signalTopic, kgo.NewOffset().AtStart(), s.events.Prefix)
 	return err
 }
 

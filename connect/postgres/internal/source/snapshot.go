@@ -89,6 +89,9 @@ func (s *source) readSnapshot(ctx context.Context) error {
 				return err
 			}
 		}
+		if scan.sent == 1 {
+			s.announce(scan.job, start)
+		}
 		s.attribute(scan.table, scan.OID, start)
 		snap.previous = index
 		snap.rows++

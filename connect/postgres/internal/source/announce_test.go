@@ -1,0 +1,32 @@
+package source
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"odradek/connect"
+	"odradek/connect/internal/exact"
+)
+
+func TestOnlyTheFirstRecordOfAWholeSnapshotIsAnnounced(t *testing.T) {
+	h := started(t, createSignals+`CREATE TABLE t (id int PRIMARY KEY);
+		CREATE TABLE empty (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 3)`,
+		signalSettings...)
+	for _, c := range []struct{ data, want string }{
+		{`"data-collections": ["public.t"]`, "r true;r false;r false;"},
+		{`"data-collections": ["public.t"], "type": "blocking"`, "r true;r false;r false;"},
+		{`"data-collections": ["public.t"], "additional-condition": "id = 2"`, "r false;"},
+		{`"data-collections": ["public.empty"]`, "t true;"},
+		{`"data-collections": ["public.t"], "additional-condition": "id = 9"`, ""},
+	} {
+		h.signal("execute", "{"+c.data+"}")
+		var got string
+		h.drain(func(r connect.Record) {
+			announced := slices.ContainsFunc(r.Headers,
+				func(h connect.Header) bool { return h.Key == exact.Snapshot })
+			got += fmt.Sprintf("%v %t;", get(r.Value, "op").Data, announced)
+		})
+		h.equal(got, c.want)
+	}
+}
