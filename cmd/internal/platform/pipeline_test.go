@@ -91,7 +91,7 @@ func (p *pipeline) connectors() map[string]map[string]string {
 		// The table has no key, so a repeated record is visible.
 		"replica": {"connector.class": "postgres-sink", "topics": ordersTopic,
 			"connection.url": p.postgres.URL("copy"), "collection.name.format": "orders",
-			"schema.evolution": "basic"},
+			"schema.evolution": "basic", "insert.mode": "insert"},
 		"archive": {"connector.class": "s3-sink", "topics": ordersTopic, "store.url": p.s3.Endpoint,
 			"s3.bucket.name": p.s3.Bucket, "aws.access.key.id": p.s3.AccessKey,
 			"aws.secret.access.key": p.s3.SecretKey, "rotate.schedule.interval.ms": "1000"},

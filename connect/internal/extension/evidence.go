@@ -16,6 +16,8 @@ type WorkerEvidence interface {
 	// GapEnd returns a bound, or 0, of the offsets that this sink has passed because retention or
 	// compaction had removed them.
 	GapEnd(p connect.TopicPartition) int64
+	// LogStart requests the offset before which records have been deleted. Compaction leaves it.
+	LogStart(p connect.TopicPartition) (int64, error)
 }
 
 // EvidenceKeeper is a connect.Resumer that stores witnesses.

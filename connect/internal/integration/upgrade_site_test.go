@@ -89,7 +89,7 @@ func (s *upgradeSite) connectors() map[string]map[string]string {
 			"database.dbname": "postgres", "column.exclude.list": "public.numbers.card"},
 		"replica": {"connector.class": "postgres-sink", "topics": "db.public.numbers",
 			"connection.url": s.postgres.URL("copy"), "collection.name.format": "${source.table}",
-			"schema.evolution": "basic"},
+			"schema.evolution": "basic", "insert.mode": "insert"},
 		"tail": {"connector.class": "file-source", "file": s.log.Name(), "topic": "lines"},
 		"hook": {"connector.class": "http-sink", "topics": "lines", "http.api.url": s.endpoint.URL},
 		"archive": {"connector.class": "s3-sink", "topics": "lines", "store.url": s.s3.Endpoint,

@@ -27,6 +27,16 @@ func (s *sinkSession) GapEnd(p connect.TopicPartition) int64 {
 	return s.continuities[gateway.TopicPartition(p)].gapEnd
 }
 
+// LogStart implements extension.WorkerEvidence.
+func (s *sinkSession) LogStart(p connect.TopicPartition) (int64, error) {
+	partitions := []gateway.TopicPartition{gateway.TopicPartition(p)}
+	starts, err := s.gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	if err != nil {
+		return 0, err
+	}
+	return starts[0], nil
+}
+
 func (s *sinkSession) noteGroupMetadata(stored []gateway.Offset) {
 	for _, o := range stored {
 		s.groupMetadata[o.TopicPartition] = o.Metadata

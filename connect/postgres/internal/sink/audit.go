@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A route stores the identity of its table: the OID, which changes when the table is replaced, and
@@ -24,12 +25,17 @@ const (
 	// sameTable selects the routes of every connector to the table $1.
 	sameTable = "target = $1 AND relation = to_regclass($1) AND NOT " + restored
 	markLost  = "UPDATE " + routesTable + " SET relation = 0, written = " + transactionID + " WHERE "
-	// truncated distinguishes TRUNCATE, which discards the row estimate of the table $1 or of its
-	// partitions, from a rewrite of an empty table. Before PostgreSQL 14, both set it to 0.
-	// VACUUM or ANALYZE sets the estimate again, and the truncate then causes only a warning.
-	truncated = `EXISTS (SELECT FROM pg_class WHERE relkind = 'r'
-		AND (oid = to_regclass($1) OR oid IN (SELECT relid FROM pg_partition_tree(to_regclass($1))))
-		AND (reltuples < 0 OR current_setting('server_version_num')::int < 140000))`
+	// leaves has the table $1 or its partitions.
+	leaves = `pg_class c WHERE relkind = 'r'
+		AND (c.oid = to_regclass($1) OR c.oid IN (SELECT relid FROM pg_partition_tree(to_regclass($1))))`
+	// inspectFiles distinguishes TRUNCATE, which gives each leaf a new file and discards its row
+	// estimate, from ALTER TABLE, which changes a column with the file. ANALYZE restores the estimate.
+	inspectFiles = `SELECT bool_and(relfilenode <> oid), bool_and(reltuples < 0),
+		bool_or(EXISTS (SELECT FROM pg_attribute a WHERE attrelid = c.oid AND a.xmin = c.xmin))
+		FROM ` + leaves
+	inspectLostRoutes = `SELECT bool_or(history::json->>'Replica' = 'true'),
+		bool_or(history::json->>'Overtaken' = 'true')
+		FROM ` + routesTable + " WHERE (connector, target, topic, partition) = ($1, $2, $3, $4)"
 
 	// findChanges lists the routes whose table has changed. A lost table is "dormant" if it may have
 	// been retired on purpose: it is missing, and was renamed or is one of a partition's several.
@@ -100,9 +106,7 @@ func (s *offsetStore) updateIdentities(ctx context.Context) error {
 			}
 			err = s.run(ctx, update+"target = $1 AND "+restored, r[0])
 		case "rewritten":
-			if r.flag(2) {
-				err = s.checkEmptied(ctx, r[0], r[3])
-			}
+			err = s.checkTruncated(ctx, r[0], r[3], r.flag(2))
 			if err == nil {
 				err = s.run(ctx, setIdentity+sameTable, r[0])
 			}
@@ -111,18 +115,47 @@ func (s *offsetStore) updateIdentities(ctx context.Context) error {
 	return err
 }
 
-// checkEmptied handles a table that has a new file. name is the server's own spelling of target.
-func (s *offsetStore) checkEmptied(ctx context.Context, target, name string) error {
-	if filled, err := s.exists(ctx, "SELECT FROM "+name); filled || err != nil {
+// checkTruncated handles a table that has a new file. name is the server's own spelling of target.
+func (s *offsetStore) checkTruncated(
+	ctx context.Context, target, name string, readable bool,
+) error {
+	if truncated, err := s.wasTruncated(ctx, target, name, readable); !truncated || err != nil {
 		return err
 	}
-	lost, err := s.query(ctx, markLost+sameTable+" AND history::json->>'Replica' = 'true' AND "+
-		truncated+" RETURNING 1", target)
+	lost, err := s.query(ctx, markLost+sameTable+" AND history::json->>'Replica' = 'true' RETURNING 1",
+		target)
 	if err == nil && len(lost) == 0 {
-		s.task.Logger.Warn("a table is empty after being truncated or rewritten; to write its earlier "+
+		s.task.Logger.Warn("a table was truncated, or rewritten while empty; to write its earlier "+
 			"rows again, alter the offsets of its topic", "table", target)
 	}
 	return err
+}
+
+// wasTruncated reports whether a table's new file has none of its earlier rows. In doubt it returns
+// true, because a replay is harmless.
+func (s *offsetStore) wasTruncated(ctx context.Context, target, name string, readable bool) (
+	bool, error,
+) {
+	files, err := s.query(ctx, inspectFiles, target)
+	if err != nil {
+		return false, err
+	}
+	allNew, unestimated, altered := files[0].flag(0), files[0].flag(1), files[0].flag(2)
+	switch {
+	case allNew && unestimated:
+		return true, nil
+	case !readable:
+		return false, nil
+	case !allNew: // a partition was added or removed
+		filled, err := s.exists(ctx, "SELECT FROM "+name)
+		return !filled, err
+	case altered:
+		return false, nil
+	}
+	// VACUUM FULL and CLUSTER keep each row's transaction ID. A very old one has a negative age.
+	kept, err := s.exists(ctx, "SELECT FROM "+name+" t JOIN pg_class c ON c.oid = t.tableoid "+
+		"WHERE abs(age(t.xmin)::bigint) > age(c.xmin)")
+	return !kept, err
 }
 
 // rewind arranges the replay of a partition whose table has lost its rows. After an error, the
@@ -130,14 +163,30 @@ func (s *offsetStore) checkEmptied(ctx context.Context, target, name string) err
 func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) error {
 	loss := "the table " + target + " was dropped, replaced or truncated (if that is routine, " +
 		"set table.loss.detection.enabled=false)"
-	offset, err := s.replayOffset(p.start)
 	if s.mode != upsertRow {
 		return s.halt(p.TopicPartition, fmt.Errorf("%s, and only upserts are replayed", loss))
+	}
+	routes, err := s.query(ctx, inspectLostRoutes, s.task.Connector, target, p.Topic, p.Partition)
+	if err != nil {
+		return err
+	}
+	captured := routes[0].flag(0) && s.copies() && !s.alwaysDetectsLoss
+	overtaken := routes[0].flag(1)
+	logStart, err := s.logStart(p.TopicPartition)
+	if err != nil {
+		return err
+	}
+	offset, err := s.replayOffset(p.start)
+	partial := err != nil || offset < logStart
+	if partial && (captured || overtaken) {
+		offset = logStart
 	} else if err != nil {
 		return s.halt(p.TopicPartition, fmt.Errorf("%s, and %w", loss, err))
 	}
-	s.task.Logger.Warn(loss+"; replaying",
-		"partition", p.TopicPartition, "from", offset, "to", p.Offset)
+	if !overtaken {
+		s.task.Logger.Warn(loss+"; replaying",
+			"partition", p.TopicPartition, "from", offset, "to", p.Offset)
+	}
 	if err := s.begin(ctx, positions{p.TopicPartition: offset}); err != nil {
 		return err
 	}
@@ -146,6 +195,11 @@ func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) er
 		" WHERE (connector, topic, partition) = ($1, $2, $3) AND (target <> '' OR origin = $4)",
 		s.task.Connector, p.Topic, p.Partition, target); err != nil {
 		return err
+	}
+	if partial && captured && !overtaken {
+		if err := s.saveGap(ctx, p, gap{Before: time.Now().UnixMilli(), Captured: true}); err != nil {
+			return err
+		}
 	}
 	p.Offset, s.rewound = offset, true
 	return s.exec(ctx, "COMMIT")

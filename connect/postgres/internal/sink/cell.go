@@ -21,6 +21,8 @@ type cell struct {
 	exact *exact.Note
 	// omitted means that the record has no such field.
 	omitted bool
+	// presumed means that the source table may have no such column either.
+	presumed bool
 }
 
 func (c *cell) null() bool { return c.Data == nil && c.exact == nil }

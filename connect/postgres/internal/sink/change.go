@@ -22,9 +22,11 @@ const (
 	insertRow
 	upsertRow
 	updateRow
-	patchRow // an upsert that lacks unchanged TOAST values
+	patchRow // an upsert that lacks unchanged TOAST values that a new row can omit
+	amendRow // one that needs an existing row; see toast.go
 	deleteRow
 	truncateTable
+	noteEmpty     // a snapshot has found no row
 	checkIdentity // finds a row whose identity columns differ from the values
 	checkCascade  // likewise for the columns whose update cascades
 	saveRow       // this and the next two implement key changes; see keychange.go
@@ -52,6 +54,11 @@ type change struct {
 	// regular means that the record's fields are the columns of a source table. With whole, no
 	// unchanged TOAST value can be omitted from them.
 	regular, whole bool
+	beginsSnapshot bool
+	// lacks has the columns whose unchanged TOAST values are unknown, and oldRow is the ID under which
+	// another partition will save them.
+	lacks  []string
+	oldRow string
 }
 
 // parse interprets a change event, a flat record or a tombstone.
@@ -64,6 +71,7 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 		c.source, _ = row.Field("source")
 		row, _ = row.Field("after")
 	}
+	c.beginsSnapshot = beginsSnapshot(r, stringField(c.source, "snapshot"))
 	if c.op == "" && exact.HasTruncate(r.Headers) {
 		return c.parseUnwrappedTruncate(r, o)
 	}
@@ -73,7 +81,8 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 		return err
 	}
 	c.time = r.Origin.Time.UnixMilli()
-	if c.origin, err = format.origin(r.Topic, c.source); err != nil || c.action == truncateTable {
+	c.origin, err = format.origin(r.Topic, c.source)
+	if err != nil || c.action == truncateTable || c.action == noteEmpty {
 		return err
 	}
 	if c.notes, err = exact.Read(r.Headers); err != nil {
@@ -108,6 +117,10 @@ func (c *change) chooseAction(r *connect.SinkRecord, o *options, format nameForm
 // remove chooses between a delete or truncate, skipping the record and stopping.
 func (c *change) remove(removal action, enabled, undecided bool, o *options) error {
 	switch {
+	case c.beginsSnapshot && o.copies():
+		c.action = noteEmpty
+	case c.beginsSnapshot:
+		c.action = skip
 	case enabled:
 		c.action = removal
 	case !undecided || !c.captured:
@@ -216,7 +229,8 @@ func (c *change) addOmitted(t *table) {
 	}
 	for _, column := range t.columns {
 		if column.toastable && !column.generated && !c.writes(column) {
-			c.values = append(c.values, cell{name: column.name, column: column, omitted: true})
+			c.values = append(c.values, cell{name: column.name, column: column, omitted: true,
+				presumed: true})
 		}
 	}
 }

@@ -8,5 +8,7 @@
 // evolve.go, lag.go and reuse.go follow migrations, and writer.go turns it into a statement.
 // resume.go and audit.go detect a restored database and a lost table, and ancestry.go follows a
 // restored topic. waiting.go, retry.go and joint.go handle the rows that arrive before a constraint
-// allows them. The files value_*.go convert values to text, and choose the types of new columns.
+// allows them. truncate.go and truncation.go apply truncates. gaps.go and toast.go detect a copy
+// that lacks rows, which status.go reports. The files value_*.go convert values to text, and choose
+// the types of new columns.
 package sink

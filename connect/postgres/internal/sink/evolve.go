@@ -72,6 +72,11 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 		}
 	}
 	w.addInitialValues(r)
+	for _, v := range c.values {
+		if v.omitted && unbound(v) { // the table is new, and the field's type is unknown
+			c.lacks = append(c.lacks, v.name)
+		}
+	}
 	c.values = slices.DeleteFunc(c.values,
 		func(v cell) bool { return unbound(v) || v.column.generated })
 	return nil
@@ -142,12 +147,7 @@ func (w *writer) createTable(ctx context.Context, r *route) error {
 		clauses = append(clauses, "PRIMARY KEY ("+list(keys)+")")
 	}
 	r.history = history{}
-	err := w.define(ctx, r.table, "CREATE TABLE "+r.table.name+" ("+strings.Join(clauses, ", ")+")")
-	if err == nil && w.stored[r.TopicPartition].adopted {
-		w.task.Logger.Warn("created a table that lacks the records before the consumer group's "+
-			"offset; to write them, reset the connector's offsets", "table", r.table.name)
-	}
-	return err
+	return w.define(ctx, r.table, "CREATE TABLE "+r.table.name+" ("+list(clauses)+")")
 }
 
 // addColumn adds a column without a lasting default, which would invent values for later rows.

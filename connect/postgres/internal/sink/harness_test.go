@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/extension"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
@@ -37,15 +38,26 @@ func TestMain(m *testing.M) {
 type database struct {
 	*testing.T
 	name string
+	// logStart is the log start offset of every partition.
+	logStart *int64
 }
+
+type fakeWorker struct {
+	extension.WorkerEvidence
+	logStart *int64
+}
+
+func (fakeWorker) Witness(connect.TopicPartition, int64) string { return "" }
+
+func (w fakeWorker) LogStart(connect.TopicPartition) (int64, error) { return *w.logStart, nil }
 
 func newDatabase(t *testing.T, setup string) database {
 	if server == nil {
 		t.Skip("needs PostgreSQL; run `make connectors` or set ODRADEK_TEST_SERVERS=1")
 	}
 	databases++
-	d := database{t, fmt.Sprint("test", databases)}
-	database{t, "postgres"}.rows("CREATE DATABASE " + d.name)
+	d := database{t, fmt.Sprint("test", databases), new(int64)}
+	database{T: t, name: "postgres"}.rows("CREATE DATABASE " + d.name)
 	d.rows(setup)
 	return d
 }
@@ -95,6 +107,7 @@ type runningSink struct {
 	now      time.Time // the timestamp of records
 	rejected []string
 	settings string
+	failed   map[string]error   // the parts in the task's status
 	group    connect.SinkOffset // the last one committed
 }
 
@@ -138,6 +151,14 @@ func (d database) connect(settings string) *runningSink {
 	suite.NoError(d, err)
 	d.Cleanup(func() { opened.Close() })
 	r := &runningSink{database: d, sink: opened.(*sink), pipeline: spec.New(), settings: settings}
+	r.sink.UseWorker(fakeWorker{logStart: d.logStart})
+	r.failed = map[string]error{}
+	task.OnPart = func(part string, cause error) {
+		r.failed[part] = cause
+		if cause == nil {
+			delete(r.failed, part)
+		}
+	}
 	task.Reject = func(record connect.SinkRecord, cause error) error {
 		err := fmt.Errorf("%s: %w", record.Origin, cause)
 		if r.rejected = append(r.rejected, err.Error()); spec.Errors.Tolerate {
@@ -156,6 +177,9 @@ func (r *runningSink) resume(group connect.SinkOffset) error {
 	at := []connect.SinkOffset{group}
 	err := r.sink.Resume(r.Context(), at)
 	r.group, r.next = group, max(at[0].Offset, 0)
+	if at[0].Offset < 0 {
+		r.next = *r.logStart
+	}
 	return err
 }
 
@@ -176,6 +200,20 @@ func (r *runningSink) checkpoint() error {
 		r.group = offsets[0]
 	}
 	return err
+}
+
+// expectStatus checks that the status has one failure that contains a text, or none for "".
+func (r *runningSink) expectStatus(part string) (cause error) {
+	r.Helper()
+	r.rows("UPDATE " + waitingTable + " SET since = since - interval '1 minute'")
+	suite.NoError(r, r.checkpoint())
+	for _, cause = range r.failed {
+		expectError(r.T, cause, part)
+	}
+	if len(r.failed) != min(len(part), 1) {
+		r.Errorf("got the failures %v, want %q", r.failed, part)
+	}
+	return cause
 }
 
 // expectStop checks that err stops one topic, and whether it needs an operator.

@@ -228,8 +228,6 @@ func (w *writer) currentFields(r *route) map[string]pastField {
 		} else if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
 			f.Dropped, f.Column = true, column.number
 			w.noteEnding(r, name, f.Column)
-			w.task.Logger.Warn("the source no longer sends a column; existing rows keep their values "+
-				"until you drop it", "table", r.table.name, "column", column.name)
 		}
 		fields[name] = f
 	}

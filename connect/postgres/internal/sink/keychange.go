@@ -18,8 +18,8 @@ import (
 
 // A change of primary key arrives as a delete event and a create event, and the create event lacks
 // unchanged TOAST values. The events can be in different transactions and tasks, so the delete
-// saves the old row in keyChangesTable for the create to read. If the create comes first, the saved
-// row is left to expire.
+// saves the old row in keyChangesTable for the create to read. If the create comes first, it
+// waits for that; see toast.go.
 const (
 	newKeyHeader, oldKeyHeader = "__debezium.newkey", "__debezium.oldkey"
 
@@ -96,6 +96,9 @@ func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkR
 			return err
 		}
 	}
+	if c.oldRow != "" {
+		return nil // the retrier releases the saved row
+	}
 	if err := w.queue(ctx, s, r); err != nil || s.action != saveRow || waiting == nil ||
 		len(waiting.Values) == 0 {
 		return err
@@ -119,16 +122,15 @@ func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRec
 	if result.Err != nil {
 		return result.Err
 	}
-	text := result.Rows[0][0]
-	if text == nil {
-		if text = result.Rows[0][1]; text == nil {
-			w.warn("a key changed, but the row with its unchanged TOAST values is missing", load.table, r)
-			return nil
+	saved, current := result.Rows[0][0], result.Rows[0][1]
+	text := saved
+	if saved == nil {
+		awaits, err := w.awaitsDelete(ctx, r)
+		if awaits || current == nil || err != nil {
+			w.change.oldRow = load.values[0].Data.(string)
+			return err
 		}
-		if w.deletes {
-			w.warn("a key change arrived before its delete event, so its TOAST values may be stale",
-				load.table, r)
-		}
+		text = current
 	}
 	var old map[string]*string
 	if err := json.Unmarshal(text, &old); err != nil {
@@ -143,6 +145,15 @@ func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRec
 		}
 	}
 	return nil
+}
+
+// awaitsDelete reports whether the old row's last changes may still come from another partition.
+func (w *writer) awaitsDelete(ctx context.Context, r *connect.SinkRecord) (bool, error) {
+	if !w.deletes || !w.copies() || !slices.ContainsFunc(w.change.values, w.needed) {
+		return false, nil
+	}
+	return w.exists(ctx, "SELECT FROM "+offsetsTable+" WHERE (connector, topic) = ($1, $2) "+
+		"AND partition <> $3", w.task.Connector, r.Origin.Topic, r.Origin.Partition)
 }
 
 // parseOldKey returns a copy of key with the values from header, or nil if header is invalid.

@@ -191,6 +191,9 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 			"AND (partition = $3 OR topic_id <> $4)", row[:4], nil, nil, nil)
 		batch.ExecParams("DELETE FROM "+lastRecordsTable+" WHERE (connector, topic) = ($1, $2) "+
 			"AND (partition = $3 OR partition = -1 - $3)", row[:3], nil, nil, nil)
+		batch.ExecParams("DELETE FROM "+waitingTable+" WHERE connector = $1 AND "+
+			"starts_with(record, $2) AND starts_with(cause, $3)",
+			texts(task.Connector, offset.TopicPartition.String()+" ", errLacksValues), nil, nil, nil)
 	}
 	return s.conn.ExecBatch(ctx, &batch).Close()
 }

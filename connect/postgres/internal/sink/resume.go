@@ -32,7 +32,7 @@ const (
 	// lockOffset is a write, so that it waits for a commit of the previous task that is in flight.
 	lockOffset = upsertOffset + "next_offset = stored.next_offset RETURNING topic_id, next_offset"
 	// inspectRoutes returns the last three fields of a resumption.
-	inspectRoutes = `SELECT bool_or(topic = $2 AND partition = $3),
+	inspectRoutes = `SELECT bool_or(topic = $2 AND partition = $3 AND origin <> 'gap'),
 		bool_or(topic = $2 AND topic_id <> $4 AND deployment <> $5 AND '' NOT IN (deployment, $5)
 			AND topic_id <> ALL (string_to_array($6, ','))),
 		bool_or(topic = '') IS NOT TRUE
@@ -113,8 +113,13 @@ func (s *offsetStore) resumePartition(ctx context.Context, group connect.SinkOff
 		if err := s.task.Commit([]connect.SinkOffset{group}); err != nil {
 			return err
 		}
-		s.task.Logger.Warn("the topic was recreated and is read from its start; earlier rows remain",
-			"partition", group.TopicPartition)
+		if err := s.noteRecreation(ctx, p); err != nil {
+			return err
+		}
+	case p.Offset < 0 && s.copies():
+		if err := s.noteLateStart(ctx, p); err != nil {
+			return err
+		}
 	case p.Offset < group.Offset:
 		s.task.Logger.Info("the database is behind the consumer group; replaying",
 			"partition", group.TopicPartition, "from", p.Offset, "to", group.Offset)

@@ -158,7 +158,7 @@ func TestEmptiedTables(t *testing.T) {
 	for _, table := range []string{simpleTable, partitioned} {
 		d := newDatabase(t, table)
 		staging, replica := d.open(replicate+"name=staging"), d.open(replicate)
-		replica.write(event("c", 1, "{}"), event("d", 1, "null"), flat(1, ""))
+		replica.write(event("c", 1, "{}"))
 		d.rows("VACUUM FULL t")
 		suite.NoError(d, replica.checkpoint())
 		staging.write(flat(2, "{}"))

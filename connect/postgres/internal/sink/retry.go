@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -31,7 +32,8 @@ type retrier struct {
 	// reversed alternates the order, so that a chain of dependencies resolves in either direction.
 	reversed bool
 	applied  [][2]string // table and ID
-	reported []string
+	// overdue has the tables whose rows have waited too long, by part.
+	overdue map[string]error
 }
 
 // retry takes at most a third of the task's time, and backs off while nothing changes. The server
@@ -56,25 +58,22 @@ func (r *retrier) retry(ctx context.Context) error {
 		r.delay = retryDelayMin
 	}
 	r.next = time.Now().Add(max(r.delay, 2*time.Since(began)))
-	r.report(oldest)
+	r.noteOverdue(oldest)
 	return nil
 }
 
-func (r *retrier) report(oldest []row) {
-	previous := r.reported
-	r.reported = nil
+func (r *retrier) noteOverdue(oldest []row) {
+	r.overdue = map[string]error{}
 	for _, o := range oldest {
-		if part := "table " + o[0]; o.flag(3) {
-			r.reported = append(r.reported, part)
-			r.task.FailPart(part, fmt.Errorf("the row of %s is waiting in %s: %s; it is applied once the "+
-				"constraint allows it; if that will never happen, delete it there",
-				o[1], waitingTable, o[2]))
+		if !o.flag(3) {
+			continue
 		}
-	}
-	for _, part := range previous {
-		if !slices.Contains(r.reported, part) {
-			r.task.RecoverPart(part)
+		until := "the constraint allows it"
+		if strings.HasPrefix(o[2], errLacksValues.Error()) {
+			until = "a snapshot has sent it"
 		}
+		r.overdue["table "+o[0]] = fmt.Errorf("the row of %s is waiting in %s: %s; it is applied once "+
+			"%s; if that will never happen, delete it there", o[1], waitingTable, o[2], until)
 	}
 }
 
@@ -156,7 +155,13 @@ func (r *retrier) load(ctx context.Context, t *table) (changes []*rowChange, _ e
 	rows, err := r.query(ctx, lockWaiting, r.task.Connector, t.name)
 	for _, row := range rows {
 		c := &rowChange{table: t, id: row[0]}
-		if json.Unmarshal([]byte(row[1]), c) == nil { // otherwise it stays, and is reported
+		if json.Unmarshal([]byte(row[1]), c) != nil {
+			continue // it stays, and is reported
+		}
+		if err := r.takeOldRow(ctx, c); err != nil {
+			return nil, err
+		}
+		if c.Lacks == nil {
 			changes = append(changes, c)
 		}
 	}

@@ -58,6 +58,7 @@ type route struct {
 	history    history
 	migrations migrations
 	saved      bool
+	gapDated   bool // see followGap
 	// replaced and rewritten are differences between the stored and the current identity of table.
 	replaced, rewritten bool
 	// shared and merged mean that the table also has rows of other partitions, and of other topics or

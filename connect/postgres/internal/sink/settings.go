@@ -117,7 +117,8 @@ func settings() []connect.Setting {
 		flag("rounding.enabled", "false",
 			"Let columns round or truncate values. Otherwise a column that would lose precision "+
 				"is widened if the schema may evolve, or else stops its topic. A value that the "+
-				"server rejects for its range or length is never rounded."),
+				"server rejects for its range or length is never rounded. It also lets a history "+
+				"get NULL for an unchanged TOAST value."),
 		flag("table.merging.enabled", "false",
 			"Let topics whose table names collide share the table. Names collide if they differ "+
 				"only by dots and underscores, or by a schema that ${source.table} omits. With "+

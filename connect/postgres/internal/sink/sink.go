@@ -28,6 +28,7 @@ type sink struct {
 	writer                *writer
 	retrier               retrier
 	checkpointed, audited time.Time
+	reported              map[string]error // by part
 }
 
 func open(ctx context.Context, task *connect.Task) (connect.Sink, error) {
@@ -144,7 +145,8 @@ func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset,
 	if w.rewound {
 		return nil, errRewound
 	}
-	if !closing && time.Since(s.audited) >= auditInterval {
+	audits := !closing && time.Since(s.audited) >= auditInterval
+	if audits {
 		if err = w.verify(ctx); err == nil {
 			err = w.audit(ctx, "")
 		}
@@ -152,6 +154,9 @@ func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset,
 	}
 	if err == nil && !closing {
 		err = s.retrier.retry(ctx)
+	}
+	if err == nil && audits {
+		err = s.report(ctx)
 	}
 	if err == nil && (closing || time.Since(s.checkpointed) >= checkpointInterval) {
 		err = s.skipFiltered(ctx, consumed)

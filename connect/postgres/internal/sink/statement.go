@@ -73,7 +73,7 @@ func (s statement) sql() string {
 		return insert
 	case upsertRow:
 		return insert + " ON CONFLICT (" + list(keys) + ") DO " + onConflict
-	case updateRow:
+	case updateRow, amendRow:
 		return update
 	// avoid ON CONFLICT, which checks NOT NULL on omitted columns even for an existing row
 	case patchRow:

@@ -27,6 +27,10 @@ const (
 		r->>3, $2, 0, 0, 0, r->>4 FROM jsonb_array_elements($3) r
 		ON CONFLICT (connector, target, topic, partition, origin)
 		DO UPDATE SET history = excluded.history`
+	// markOvertaken is markLost for a partition that needs only its recent records again.
+	markOvertaken = "UPDATE " + routesTable + " SET relation = 0, written = " + transactionID + `,
+		history = history::jsonb || '{"Overtaken": true}'
+		WHERE (connector, target, topic, partition) = ($1, $2, $3, $4)`
 )
 
 // errNeedsOwnTransaction makes isolate split the batch.
@@ -40,6 +44,8 @@ type frontier struct {
 	// The truncate is the record before the offset End in the topic with TopicID.
 	TopicID [16]byte
 	End     int64
+	// Whole is the time from which the topic has all rows: that of a snapshot or a truncate.
+	Whole int64 `json:",omitempty"`
 	// Source is the sourceName of the partition's rows, or severalSources.
 	Source  string `json:",omitempty"`
 	changed bool
@@ -65,6 +71,13 @@ type topicTable struct{ topic, table string }
 
 // frontiers are those of one topicTable, by partition.
 type frontiers map[int32]*frontier
+
+func (all frontiers) of(partition int32) *frontier {
+	if all[partition] == nil {
+		all[partition] = &frontier{}
+	}
+	return all[partition]
+}
 
 // eventTime has the source connector's time, the LSN and the source database's time. The last two
 // are 0 if they are unknown.
@@ -107,7 +120,7 @@ func (c *change) parseUnwrappedTruncate(r *connect.SinkRecord, o *options) (err 
 	}
 	table := string(findHeader(r, exact.Truncate).Value)
 	ownTopic := table != "" && strings.HasSuffix("."+r.Origin.Topic, "."+table)
-	if !ownTopic && !(o.merges && o.alwaysTruncates) {
+	if c.action == truncateTable && !ownTopic && !(o.merges && o.alwaysTruncates) {
 		return errors.New("an unwrapped truncate event could also delete rows of other source " +
 			"tables, or rows that are marked as deleted; set truncate.enabled=false to skip the event, " +
 			"or truncate.enabled=true and table.merging.enabled=true to apply it")
@@ -139,11 +152,7 @@ func (w *writer) order(ctx context.Context, r *route, record *connect.SinkRecord
 			return true, nil
 		}
 	}
-	own := all[r.Partition]
-	if own == nil {
-		own = &frontier{}
-		all[r.Partition] = own
-	}
+	own := all.of(r.Partition)
 	id := w.stored[r.TopicPartition].TopicID
 	if w.mode == upsertRow && own.covers(id, record.Origin.Offset) {
 		return true, nil
@@ -153,6 +162,7 @@ func (w *writer) order(ctx context.Context, r *route, record *connect.SinkRecord
 		own.TopicID = id
 		own.End = record.Origin.Offset + 1
 		own.Truncated = at
+		own.Whole = at[0]
 		transaction, _ := w.change.source.Field("txId")
 		own.Streamed = transaction.Data != nil
 		return false, w.replayLaterRows(ctx, r, all)
@@ -202,7 +212,7 @@ func (w *writer) replayLaterRows(ctx context.Context, r *route, all frontiers) e
 				"from partition %d; truncate %s yourself, so that it lacks all events after the truncate",
 				partition, r.table.name))
 		}
-		if err := w.run(ctx, markLost+"(connector, target, topic, partition) = ($1, $2, $3, $4)",
+		if err := w.run(ctx, markOvertaken,
 			w.task.Connector, r.table.name, r.Topic, partition); err != nil {
 			return err
 		}

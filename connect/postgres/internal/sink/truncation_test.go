@@ -49,15 +49,6 @@ func TestOvertakenTruncateHaltsWithoutUpserts(t *testing.T) {
 	d.expect("SELECT id FROM t", "[2]")
 }
 
-func TestInsertWithoutAToastValueCountsALoss(t *testing.T) {
-	s, losses := newDatabase(t, simpleTable).open("insert.mode=insert pk.mode=record_key"), 0
-	s.sink.task.OnLoss = func(string, error) { losses++ }
-	s.write(event("u", 1, `{"v":"__debezium_unavailable_value"}`))
-	if losses != 1 {
-		t.Errorf("%d losses", losses)
-	}
-}
-
 func TestDroppedTableWithAFrontierIsReplayed(t *testing.T) {
 	d := newDatabase(t, simpleTable)
 	s := d.open(replicate + "truncate.enabled=true")

@@ -44,13 +44,16 @@ type rowChange struct {
 	// Guarded means that a change must not cascade to tables that a sink writes. Their own events
 	// may be ahead, and the cascade would then reach rows that it did not reach in the source.
 	Guarded bool `json:",omitempty"`
+	// Lacks and OldRow are those of the change.
+	Lacks  []string `json:",omitempty"`
+	OldRow string   `json:",omitempty"`
 
 	table *table
 	id    string
 }
 
 var actionNames = map[action]string{insertRow: "insert", upsertRow: "upsert", patchRow: "upsert",
-	updateRow: "update", deleteRow: "delete"}
+	amendRow: "upsert", updateRow: "update", deleteRow: "delete"}
 
 // backlog indexes the waiting changes of a table.
 type backlog struct {
@@ -124,12 +127,15 @@ func (w *writer) applyOrWait(ctx context.Context, s statement, prepared string, 
 	}
 	c := &rowChange{Action: actionNames[s.action], Key: byColumn(s.key, w.parameters),
 		Values: byColumn(s.values, w.parameters[len(s.key):]), Guarded: w.guards(s),
-		table: s.table, id: w.rowID(s, q.record)}
+		Lacks: w.change.lacks, OldRow: w.change.oldRow, table: s.table, id: w.rowID(s, q.record)}
 	if err := c.merge(earlier); err != nil {
 		return err
 	}
 	cause, err := w.attempt(ctx, func() error {
 		if earlier != nil || c.Guarded {
+			if err := w.requireRow(ctx, c); err != nil {
+				return err
+			}
 			return w.applyJointly(ctx, []*rowChange{c}, false)
 		}
 		tag, err := w.conn.ExecPrepared(ctx, prepared, w.parameters, nil, nil).Close()
@@ -147,7 +153,14 @@ func (w *writer) applyOrWait(ctx context.Context, s statement, prepared string, 
 		return fmt.Errorf("write to %s: %w", s.table.name, w.adviseGrant(cause, s.table))
 	}
 	text := toJSON(c)
-	if w.addToBacklog(s.table.name, c.id, len(text)) && earlier == nil || w.temporary {
+	full := w.addToBacklog(s.table.name, c.id, len(text)) && earlier == nil
+	if errors.Is(cause, errLacksValues) {
+		if full {
+			return w.openGap(ctx, q.record, w.eventTime(q.record)[0]+1)
+		}
+		cause = w.explainLack(q.record)
+	}
+	if full || w.temporary {
 		return fmt.Errorf("write to %s: %v; no more rows can wait in %s, so the topic is retried "+
 			"until the others have caught up; if it stays stopped, %s",
 			s.table.name, cause, waitingTable, disableForeignKeys)
@@ -166,6 +179,7 @@ func (c *rowChange) merge(earlier *rowChange) error {
 	case c.Action == "insert":
 		return badRecord("a row with the same key is waiting to be inserted into %s", c.table.name)
 	case c.Action != "delete" && earlier.Values != nil:
+		c.mergeLacks(earlier)
 		maps.Copy(earlier.Values, c.Values)
 		c.Values, c.Guarded = earlier.Values, c.Guarded || earlier.Guarded
 	}
@@ -179,6 +193,9 @@ func (w *writer) guards(s statement) bool {
 
 // mayWait reports whether the order of records can explain an error.
 func (w *writer) mayWait(err error, q queued) bool {
+	if errors.Is(err, errLacksValues) {
+		return true
+	}
 	// The source has validated a change event. Any other record may be a true orphan or duplicate.
 	if !w.waits || w.task.Tolerant && !q.captured && !w.alwaysWaits {
 		return false

@@ -1,0 +1,227 @@
+package sink
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/exact"
+)
+
+// A copy is incomplete if it is built from change events whose beginning has been deleted. It is
+// complete again from the next snapshot or truncate of its source table. The sink reports the table
+// as halted until then, but keeps reading, because that event arrives through the same topic.
+//
+// A gap is a row of routesTable without a target. It stays, because the topic may have further
+// tables, and frontier.Whole shows whether it still matters for a table.
+const (
+	gapOrigin = "gap"
+	loadGap   = "SELECT history FROM " + routesTable +
+		" WHERE (connector, target, topic, partition, origin) = ($1, '', $2, $3, 'gap')"
+	// findGaps lists each gap with the tables that it concerns, if any are known.
+	findGaps = "SELECT g.topic, g.partition, g.history, name, t.origin FROM " + routesTable + ` g
+		LEFT JOIN LATERAL (SELECT coalesce(nullif(target, ''), origin) AS name,
+				max(origin) FILTER (WHERE target <> '') AS origin,
+				max((history::json->>'Whole')::bigint) AS whole,
+				max((history::json->'Truncated'->>0)::bigint) AS truncated
+			FROM ` + routesTable + ` WHERE (connector, topic) = ($1, g.topic) AND origin <> 'gap'
+			GROUP BY 1) t ON true
+		WHERE (g.connector, g.target, g.origin) = ($1, '', 'gap')
+			AND g.history::json->>'Captured' = 'true'
+			AND (g.history::json->>'Before')::bigint > coalesce(
+				CASE g.history::json->>'Stale' WHEN 'true' THEN truncated ELSE whole END, 0)
+		ORDER BY g.history::json->>'Stale', g.partition`
+)
+
+// gap means that the tables of a partition lack the effect of its records before a time.
+type gap struct {
+	// Before is in milliseconds. It is the sink's time until the first record has arrived.
+	Before int64
+	// Captured means that the records are known to be change events. Other gaps are harmless.
+	Captured bool
+	// Stale means that the tables have older rows, which the missing records may have deleted.
+	Stale bool
+	// Prefix is the source's topic.prefix, if it is known.
+	Prefix string `json:",omitempty"`
+}
+
+// copies reports whether each record replaces the row of its key.
+func (o *options) copies() bool { return o.mode == upsertRow && o.keyMode != "kafka" }
+
+func (s *offsetStore) logStart(p connect.TopicPartition) (int64, error) {
+	if s.worker == nil {
+		return 0, nil
+	}
+	return s.worker.LogStart(p)
+}
+
+func (s *offsetStore) loadGap(ctx context.Context, p *progress) (*gap, error) {
+	rows, err := s.query(ctx, loadGap, s.task.Connector, p.Topic, p.Partition)
+	if len(rows) == 0 {
+		return nil, err
+	}
+	g := &gap{}
+	return g, json.Unmarshal([]byte(rows[0][0]), g)
+}
+
+func (s *offsetStore) saveGap(ctx context.Context, p *progress, g gap) error {
+	row := []any{p.Topic, p.Partition, gapOrigin, topicID(p.SinkOffset), toJSON(g)}
+	return s.run(ctx, saveFrontiers, s.task.Connector, s.task.Deployment, toJSON([]any{row}))
+}
+
+// noteLateStart records a gap if a partition that is read for the first time has lost records.
+func (s *offsetStore) noteLateStart(ctx context.Context, p *progress) error {
+	start, err := s.logStart(p.TopicPartition)
+	if err != nil || start == 0 {
+		return err
+	}
+	if g, err := s.loadGap(ctx, p); g != nil || err != nil {
+		return err
+	}
+	// Only change events can supply the table's name.
+	captured := s.formatOf(p.Topic).usesSource
+	return s.saveGap(ctx, p, gap{Before: time.Now().UnixMilli(), Captured: captured})
+}
+
+// noteRecreation records a gap if a copy has rows from a deleted topic of the same name.
+func (s *offsetStore) noteRecreation(ctx context.Context, p *progress) error {
+	copied, err := s.exists(ctx, "SELECT FROM "+routesTable+" WHERE (connector, topic, partition) = "+
+		"($1, $2, $3) AND history::json->>'Replica' = 'true'", s.task.Connector, p.Topic, p.Partition)
+	if err != nil {
+		return err
+	} else if copied && s.detectsLoss && !s.alwaysDetectsLoss {
+		return s.saveGap(ctx, p, gap{Before: time.Now().UnixMilli(), Captured: true, Stale: true})
+	}
+	s.task.Logger.Warn("the topic was recreated and is read from its start; earlier rows remain",
+		"partition", p.TopicPartition)
+	return nil
+}
+
+// followGap dates the partition's gap by its first change event, and notes the start of a snapshot.
+func (w *writer) followGap(ctx context.Context, r *route, record *connect.SinkRecord) error {
+	c := &w.change
+	if !w.copies() || !c.captured {
+		return nil
+	}
+	now := w.eventTime(record)[0]
+	if c.beginsSnapshot {
+		all, err := w.frontiersOf(ctx, r)
+		if err != nil {
+			return err
+		}
+		f := all.of(r.Partition)
+		f.Whole = now
+		f.changed = true
+	}
+	if r.gapDated || !c.fromTable(record) {
+		return nil
+	}
+	r.gapDated = true
+	p := w.stored[r.TopicPartition]
+	g, err := w.loadGap(ctx, p)
+	if g == nil || err != nil {
+		return err
+	}
+	prefix := cmp.Or(g.Prefix, c.prefix(record))
+	dated := gap{Before: min(g.Before, now), Captured: true, Stale: g.Stale, Prefix: prefix}
+	if dated == *g {
+		return nil
+	}
+	return w.saveGap(ctx, p, dated)
+}
+
+// noteLateTable handles a missing table whose partition began at an offset that others had chosen.
+func (w *writer) noteLateTable(ctx context.Context, r *route, record *connect.SinkRecord) error {
+	ownTopic := strings.HasSuffix(r.Topic, r.origin.Table) // in a shared one, the table may be new
+	if w.copies() && w.change.fromTable(record) && ownTopic {
+		return w.openGap(ctx, record, w.eventTime(record)[0])
+	}
+	if w.locked { // otherwise the transaction is repeated
+		w.task.Logger.Warn("creating a table that lacks the records before the consumer group's "+
+			"offset; to write them, reset the connector's offsets", "table", r.table.name)
+	}
+	return nil
+}
+
+// openGap records that the current change's table lacks rows until a snapshot from a given time on.
+func (w *writer) openGap(ctx context.Context, record *connect.SinkRecord, before int64) error {
+	p := w.stored[record.Origin.TopicPartition]
+	old, err := w.loadGap(ctx, p)
+	if err != nil {
+		return err
+	}
+	return w.saveGap(ctx, p, gap{Before: before, Captured: true, Stale: old != nil && old.Stale,
+		Prefix: w.change.prefix(record)})
+}
+
+// beginsSnapshot reports whether a record is the first of a table's snapshot.
+func beginsSnapshot(r *connect.SinkRecord, marker string) bool {
+	return marker == "first" || marker == "first_in_data_collection" ||
+		findHeader(r, exact.Snapshot) != nil
+}
+
+// prefix returns the topic.prefix of the change's source, or "".
+func (c *change) prefix(r *connect.SinkRecord) string {
+	if h := findHeader(r, "__debezium.context.connectorLogicalName"); h != nil {
+		return string(h.Value)
+	}
+	return stringField(c.source, "name")
+}
+
+// fromTable reports whether the change is a table's row, unlike an outbox message or a result that
+// has inherited the source's headers.
+func (c *change) fromTable(r *connect.SinkRecord) bool {
+	return c.regular || c.op != "" || strings.HasPrefix(r.Origin.Topic, c.prefix(r)+".")
+}
+
+// reportGaps adds the incomplete tables of the assigned partitions to failures.
+func (s *offsetStore) reportGaps(ctx context.Context, failures map[string]error) error {
+	rows, err := s.query(ctx, findGaps, s.task.Connector)
+	for _, r := range rows {
+		var g gap
+		var o origin
+		p, table := r.partition(), r[3]
+		if s.stored[p] == nil || json.Unmarshal([]byte(r[2]), &g) != nil {
+			continue
+		}
+		_ = json.Unmarshal([]byte(r[4]), &o) // without a route, the topic names the source table
+		cause := "its copy lacks rows whose change events were deleted or incomplete; run "
+		if g.Stale {
+			cause = "the topic was recreated, so its copy may have deleted rows or lack others; run `" +
+				"TRUNCATE " + cmp.Or(table, "TABLE") + "` and then "
+		}
+		failures["table "+cmp.Or(table, "of "+p.Topic)] = connect.Halt(fmt.Errorf("%s: %s%s; to accept "+
+			"the table as it is, stop the connector and set its offsets with odradek connect offsets alter",
+			p, cause, snapshotCommand(g.Prefix, o, p.Topic)))
+	}
+	return err
+}
+
+var (
+	defaultTopicName = regexp.MustCompile(`^(.+)\.([^.]+\.[^.]+)$`)
+	shellWord        = regexp.MustCompile(`^[\w.-]+$`)
+)
+
+// snapshotCommand returns the command that has a source send a table again. Events do not name
+// their connector, but it also responds to its topic.prefix.
+func snapshotCommand(prefix string, o origin, topic string) string {
+	words := []string{"SOURCE", "SCHEMA.TABLE"}
+	if parts := defaultTopicName.FindStringSubmatch(topic); parts != nil {
+		words = parts[1:]
+	}
+	words[0] = cmp.Or(prefix, words[0])
+	if o.Table != "" {
+		words[1] = o.Schema + "." + o.Table
+	}
+	for i, word := range words {
+		if !shellWord.MatchString(word) {
+			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return "`odradek connect snapshot " + strings.Join(words, " ") + "`"
+}

@@ -1,0 +1,197 @@
+package sink
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/exact"
+	"odradek/internal/testing/suite"
+)
+
+const takeSnapshot = "run `odradek connect snapshot db shop.t`"
+
+// timed returns an event of the source "db", whose time and LSN are also its key.
+func timed(op string, millis int) message {
+	return flat(millis, fmt.Sprintf(`{"op":%q,"after":{},"ts_ms":%d,
+		"source":{"name":"db","schema":"shop","table":"t","lsn":%[2]d}}`, op, millis))
+}
+
+func firstOfSnapshot(m message) message {
+	m.header = exact.Snapshot
+	return m
+}
+
+// lateSink returns a new sink of a topic whose first records have been deleted.
+func lateSink(t *testing.T, settings string) *runningSink {
+	d := newDatabase(t, "")
+	*d.logStart = 7
+	return d.open("auto.create=true " + settings)
+}
+
+func TestLateSinkHaltsUntilTheTableIsSentAgain(t *testing.T) {
+	for want, repair := range map[string]message{
+		"[1] [2]": firstOfSnapshot(timed("r", 2)),
+		"":        timed("t", 2),
+		"[1]":     firstOfSnapshot(timed("t", 2)),
+	} {
+		s := lateSink(t, replicate)
+		s.write(timed("c", 1))
+		s.expectStatus(takeSnapshot)
+		s = s.expectRestartAt(8)
+		s.expectStatus(takeSnapshot)
+		s.write(repair)
+		s.expectStatus("")
+		s.expectRestartAt(9).expectStatus("")
+		s.expect("SELECT id FROM t ORDER BY id", want)
+	}
+}
+
+func TestLateSinkOfAnEmptyTopic(t *testing.T) {
+	s := lateSink(t, replicate+"collection.name.format=${source.table}")
+	s.expectStatus("odradek connect snapshot")
+	s.write(firstOfSnapshot(timed("r", 1)))
+	s.expectStatus("")
+}
+
+func TestSnapshotMustFollowTheGapOfEachPartition(t *testing.T) {
+	s := lateSink(t, replicate)
+	other, group := s.connect(s.settings), s.group
+	group.Partition = 1
+	suite.NoError(t, other.resume(group))
+	s.write(firstOfSnapshot(timed("r", 1)))
+	other.write(timed("r", 2))
+	other.expectStatus(takeSnapshot)
+	s.write(firstOfSnapshot(timed("r", 3)))
+	other.expectStatus("")
+}
+
+func TestHarmlessLateStarts(t *testing.T) {
+	for _, c := range []struct {
+		settings string
+		message
+	}{
+		{replicate, flat(1, "{}")},
+		{"insert.mode=insert pk.mode=kafka", timed("c", 1)},
+		{"insert.mode=upsert pk.mode=kafka", timed("c", 1)},
+		{replicate, firstOfSnapshot(timed("r", 1))},
+		{replicate, flat(1, `{"op":"r","after":{},"ts_ms":1,"source":{"snapshot":"first"}}`)},
+	} {
+		s := lateSink(t, c.settings)
+		s.write(c.message)
+		s.expectStatus("")
+	}
+
+	compacted := newDatabase(t, simpleTable).open(replicate)
+	compacted.next = 7
+	compacted.write(timed("u", 1))
+	compacted.expectStatus("")
+
+	d := newDatabase(t, simpleTable)
+	*d.logStart = 7
+	successor := d.openAt(replicate, 1, 9)
+	successor.write(timed("u", 1))
+	successor.expectStatus("")
+}
+
+func TestSettingOffsetsAcceptsALoadedTable(t *testing.T) {
+	s := lateSink(t, replicate)
+	s.write(timed("c", 1))
+	s.expectStatus(takeSnapshot)
+	suite.NoError(t, alterOffsets(t.Context(), s.sink.task, []connect.SinkOffset{s.group}))
+	s = s.expectRestartAt(8)
+	s.write(timed("c", 2))
+	s.expectStatus("")
+}
+
+func TestTableCreatedAfterATakeoverIsIncomplete(t *testing.T) {
+	s := newDatabase(t, "").openAt(replicate+"auto.create=true", 1, 9)
+	s.write(timed("c", 1))
+	s.expectStatus(takeSnapshot)
+}
+
+func TestLostTableIsRebuiltFromTheRemainingRecords(t *testing.T) {
+	s := newDatabase(t, simpleTable).open(replicate)
+	s.write(firstOfSnapshot(timed("r", 1)), timed("c", 2))
+	*s.logStart = 1
+	s.rows("TRUNCATE t")
+	s = s.expectRestartAt(1)
+	s.write(timed("c", 2))
+	s.expectStatus(takeSnapshot)
+	s.write(firstOfSnapshot(timed("r", 3)))
+	s.expectStatus("")
+}
+
+func TestOvertakenTruncateNeedsNoOldRecords(t *testing.T) {
+	s := newDatabase(t, simpleTable).open(replicate)
+	ahead := s.sibling(1)
+	ahead.write(timed("c", 1), timed("c", 3))
+	*s.logStart = 1
+	s.write(timed("t", 2))
+	ahead = ahead.expectRestartAt(1)
+	ahead.write(timed("c", 3))
+	ahead.expectStatus("")
+	s.expect("SELECT id FROM t", "[3]")
+}
+
+func TestRecreatedTopicNeedsANewCopy(t *testing.T) {
+	d := newDatabase(t, simpleTable)
+	d.open(replicate).write(timed("c", 1))
+	s := d.openAt(replicate, 2, connect.NoOffset)
+	s.write(firstOfSnapshot(timed("r", 2)))
+	s.expectStatus("run `TRUNCATE \"public\".\"t\"` and then")
+	d.rows("TRUNCATE t")
+	s = s.expectRestartAt(0)
+	s.write(firstOfSnapshot(timed("r", 2)))
+	s.expectStatus("")
+	d.expect("SELECT id FROM t", "[2]")
+}
+
+func TestTruncatedTableWithARowIsReplayed(t *testing.T) {
+	const partitioned = `CREATE TABLE t (id int PRIMARY KEY, v text) PARTITION BY RANGE (id);
+		CREATE TABLE old PARTITION OF t FOR VALUES FROM (-9) TO (0);
+		CREATE TABLE rest PARTITION OF t DEFAULT`
+	for _, table := range []string{simpleTable, partitioned} {
+		s := newDatabase(t, table).open(replicate)
+		s.write(timed("c", 1))
+		for _, harmless := range []string{"DROP TABLE IF EXISTS old", "VACUUM FULL t",
+			"ALTER TABLE t ALTER v TYPE text USING v || ''", "ALTER TABLE t ADD r float DEFAULT random()"} {
+			s.rows(harmless)
+			s.expectStatus("")
+		}
+		for _, after := range []string{"", "ANALYZE t"} {
+			s.rows("TRUNCATE t; INSERT INTO t VALUES (2)")
+			s.rows(after + "; SELECT")
+			s = s.expectRestartAt(0)
+			s.write(timed("c", 1))
+		}
+	}
+}
+
+func TestDroppedColumnIsReportedUntilTheCopyDropsIt(t *testing.T) {
+	row := func(after string) message {
+		return flat(1, `{"op":"c","after":`+after+`,"source":{"connector":"postgresql"}}`)
+	}
+	s := newDatabase(t, simpleTable).open(replicate)
+	s.write(row(`{"v":"a"}`))
+	s.expectStatus("")
+	s.now = time.UnixMilli(1)
+	s.write(row(`{}`))
+	s.followAdvice(s.expectStatus("no longer sends"))
+	s.expectStatus("")
+	s.write(row(`{}`))
+	s.expect("TABLE t", "[1]")
+}
+
+func TestSnapshotCommand(t *testing.T) {
+	for want, got := range map[string]string{
+		"a.b public.t":        snapshotCommand("", origin{}, "a.b.public.t"),
+		`db 's.it'\''s'`:      snapshotCommand("db", origin{Schema: "s", Table: "it's"}, "t"),
+		"SOURCE SCHEMA.TABLE": snapshotCommand("", origin{}, "t"),
+	} {
+		if got != "`odradek connect snapshot "+want+"`" {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
