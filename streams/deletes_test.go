@@ -213,16 +213,90 @@ func TestDeleteThatNeedsItsValueStops(t *testing.T) {
 	skipping := streamstest.DriverConfig{OnError: streams.ErrorPolicy{Skip: true}}
 	for name, step := range steps {
 		t.Run(name, func(t *testing.T) {
-			a := newTextApp(t, skipping, step)
-			err := a.in.TryPipe(textRecord{Key: "k", NullValue: true})
-			if !strings.Contains(fmt.Sprint(err), "Nullable") {
-				t.Errorf("got %v, want an error that names Nullable", err)
-			}
+			expectStop(newTextApp(t, skipping, step), "Nullable")
 			expectDelete(t, func(t *streams.Topology, s textStream) textStream {
 				return step(t, s.DropDeletes())
 			}, "")
 		})
 	}
+}
+
+// expectStop checks that a delete of the key k stops the application with an error that has remedy.
+func expectStop(a *textApp, remedy string) {
+	a.t.Helper()
+	err := a.in.TryPipe(textRecord{Key: "k", NullValue: true})
+	if !strings.Contains(fmt.Sprint(err), remedy) {
+		a.t.Fatalf("got %v, want an error that names %s", err, remedy)
+	}
+}
+
+func TestFilterBeforeAMergeProtectsTheRowsOfOtherInputs(t *testing.T) {
+	text, nullable := streams.String, streams.Nullable(streams.String)
+	for _, name := range []string{"Filter", "Branch"} {
+		t.Run(name, func(t *testing.T) {
+			build := func(t *streams.Topology, s textStream) textStream {
+				return s.Merge(selectingSteps()[name](t, input(t, "old"))).ToTable("t").ToStream()
+			}
+			a := newTextApp(t, streamstest.DriverConfig{OnError: streams.ErrorPolicy{Skip: true}}, build)
+			a.pipe("k", "eu", 1, "k=eu@1")
+			a.pipe("other", "-", 2, "other=-@2")
+			a.in = streamstest.Input(a.Driver, "old", text, text)
+			expectStop(a, "Nullable")
+		})
+	}
+	deploy := func(t *testing.T, remedy version) *textApp {
+		build := func(t *streams.Topology, s textStream) textStream {
+			return s.Merge(input(t, "old").Filter(isEuropean)).ToTable("t").ToStream()
+		}
+		a := newTextApp(t, streamstest.DriverConfig{}, build)
+		a.pipe("k", "eu", 1, "k=eu@1")
+		next := streams.NewTopology("app")
+		remedy(next)
+		a.Upgrade(next)
+		a.in = streamstest.Input(a.Driver, "old", text, text)
+		return a
+	}
+	t.Run("Nullable", func(t *testing.T) {
+		a := deploy(t, func(t *streams.Topology) {
+			in, old := streams.From(t, "in", text, nullable), streams.From(t, "old", text, nullable)
+			unmoved := old.Filter(func(key string, _ *string) bool { return key != "k" })
+			in.Merge(unmoved).ToTable("t").ToStream().To("out", text, nullable)
+		})
+		a.pipe("k", "-", 2, "")
+		a.pipe("other", "-", 3, "other=-@3")
+	})
+	t.Run("after the Merge", func(t *testing.T) {
+		a := deploy(t, func(t *streams.Topology) {
+			merged := input(t, "in").Merge(input(t, "old"))
+			merged.Filter(isEuropean).ToTable("t").ToStream().To("out", text, text)
+		})
+		a.pipe("k", "-", 2, "k=-@2")
+	})
+}
+
+func TestDeletesPassTheMergedBranchesOfOneInput(t *testing.T) {
+	expectDelete(t, func(_ *streams.Topology, s textStream) textStream {
+		matched, rest := s.Branch(isEuropean)
+		return matched.Merge(rest).ToTable("t").ToStream()
+	}, "k=-@2 k=-@2")
+}
+
+func TestJoinOfStreamsStopsAtADeleteOnlyBeforeATable(t *testing.T) {
+	join := func(s textStream) textStream {
+		windows := streams.JoinWindows{After: time.Second, Grace: streams.NoGrace}
+		return streams.Join(s, s, "j", windows, func(l, _ string) string { return l })
+	}
+	start := func(build textStep) *textApp { return newTextApp(t, streamstest.DriverConfig{}, build) }
+	expectStop(start(func(_ *streams.Topology, s textStream) textStream {
+		return join(s).ToTable("t").ToStream()
+	}), "JoinTables")
+	expectStop(start(func(t *streams.Topology, s textStream) textStream {
+		return join(rekeyingSteps()["SelectKey"](t, s)).ToTable("t").ToStream()
+	}), "DropDeletes")
+	expectDelete(t, func(_ *streams.Topology, s textStream) textStream {
+		return join(s.DropDeletes()).ToTable("t").ToStream()
+	}, "")
+	expectDelete(t, func(_ *streams.Topology, s textStream) textStream { return join(s) }, "")
 }
 
 func TestMapKeysKeepsANullKey(t *testing.T) {

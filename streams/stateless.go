@@ -14,9 +14,12 @@ import (
 func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
 	s.topology.requireFunc("Filter", keep != nil)
 	nullInput := flow.NullOf[V]()
-	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+	open := func(op *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		passDelete := flow.PassDelete(op, emit)
 		return func(r flow.Record[K, V]) {
-			if flow.HidesNull(r, nullInput) || keep(r.Key, r.Value) {
+			if flow.HidesNull(r, nullInput) {
+				passDelete(r)
+			} else if keep(r.Key, r.Value) {
 				emit(r)
 			}
 		}
@@ -64,11 +67,14 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 	nullInput := flow.NullOf[V]()
 	s.port.Connect(node, func(op *task.Operator) func(flow.Record[K, V]) {
 		emitMatched, emitRest := yes.Open(op), no.Open(op)
+		passDelete := flow.PassDelete(op, func(r flow.Record[K, V]) {
+			emitMatched(r)
+			emitRest(r)
+		})
 		return func(r flow.Record[K, V]) {
 			switch {
 			case flow.HidesNull(r, nullInput):
-				emitMatched(r)
-				emitRest(r)
+				passDelete(r)
 			case match(r.Key, r.Value):
 				emitMatched(r)
 			default:

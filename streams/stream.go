@@ -20,11 +20,14 @@ import (
 //   - [Stream.Filter], [Stream.Peek], the steps that map values, and joins with a table pass it on.
 //     [Stream.Branch] passes it to both branches. That includes the deletes of keys whose records
 //     were rejected. Only [Table.Filter] also deletes a row that stops matching.
+//   - Filter and Branch stop if their output is merged into a table with rows from other topics,
+//     which the delete could remove. Filter after the [Stream.Merge], or read with [Nullable].
 //   - [Map], [FlatMap] and [SelectKey] stop under every [ErrorPolicy] if the delete has a key and
 //     their output reaches a topic, a table or a processor. Otherwise they drop it. Use [MapKeys]
 //     if the old key suffices, [GroupTableBy] to key rows by a field, and [Stream.DropDeletes] for
 //     events. [Stream.ToWith] also stops if its [Destination] has a function.
-//   - Aggregations and joins of two streams combine events, and ignore it.
+//   - Aggregations and joins of two streams combine events, and ignore it. Such a join stops if
+//     its output reaches a table, which would keep the row. Use [JoinTables] or DropDeletes.
 //
 // If V is a pointer (see [Nullable]), an interface or a []byte, the functions of all these steps,
 // except joins and most aggregations, receive nil instead and decide, as in Kafka Streams. A step

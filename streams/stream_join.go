@@ -23,7 +23,7 @@ type JoinWindows struct {
 }
 
 // Join emits combine(l, r) for each pair of matching records, with the later of their times. It
-// drops records with a null key or value. The streams must be co-partitioned.
+// drops records with a null key or value; see [Stream]. The streams must be co-partitioned.
 //
 // Both streams are kept in the named store. A stream whose key may have changed is repartitioned
 // under the name <name>-left or <name>-right.

@@ -10,11 +10,44 @@ import (
 func (g *Graph) Declared(n *Node) *Node { return g.declared.nodes[n.ID] }
 
 // FeedsRows reports whether a delete that n emits can reach something that may hold its row: a
-// table, a processor or a user's topic. The node must be a declared one.
+// table, also behind a join of streams, a processor or a user's topic. The node must be a declared
+// one.
 func (n *Node) FeedsRows() bool {
 	return slices.ContainsFunc(n.ends((*Node).passesDeletes), func(end *Node) bool {
+		if end.isKind("Join", "LeftJoin", "OuterJoin") {
+			return end.FeedsTable()
+		}
 		return end.isKind("ToTable", "Process", "To") || strings.HasPrefix(end.Kind, "ToWith")
 	})
+}
+
+// FeedsTable is FeedsRows for tables alone.
+func (n *Node) FeedsTable() bool { return len(n.fedTables()) > 0 }
+
+// FeedsMergedTable reports whether a delete that n emits can reach a table that also has rows from
+// a topic that n does not read.
+func (n *Node) FeedsMergedTable() bool {
+	own := n.inputTopics()
+	isForeign := func(t *Topic) bool { return !slices.Contains(own, t) }
+	return slices.ContainsFunc(n.fedTables(), func(table *Node) bool {
+		return slices.ContainsFunc(table.inputTopics(), isForeign)
+	})
+}
+
+func (n *Node) fedTables() []*Node {
+	return filter(n.ends((*Node).passesDeletes), func(end *Node) bool { return end.isKind("ToTable") })
+}
+
+// inputTopics returns the user's topics whose records reach n, also through repartition topics.
+func (n *Node) inputTopics() (topics []*Topic) {
+	for _, t := range sources([]*Node{n}) {
+		if t.Repartition {
+			topics = append(topics, n.Builder.writer(t).inputTopics()...)
+		} else {
+			topics = append(topics, t)
+		}
+	}
+	return topics
 }
 
 // passesDeletes reports whether n can emit a delete for one that it receives.

@@ -9,6 +9,10 @@ import (
 	"odradek/streams/internal/task"
 )
 
+var errJoinedDelete = errors.New("a join of two streams cannot retract its results for a delete " +
+	"(null value), even with a Nullable codec, so the table after it would keep the deleted row; " +
+	"use JoinTables for rows, or call DropDeletes on the inputs if their records are events")
+
 // TypedJoin describes a join of two typed streams.
 type TypedJoin[K, L, R, V any] struct {
 	Spec  JoinSpec
@@ -24,6 +28,7 @@ func (d TypedJoin[K, L, R, V]) Open(
 	op *task.Operator, emit func(flow.Record[K, V]),
 ) (func(flow.Record[K, L]), func(flow.Record[K, R])) {
 	j := &joiner[K, L, R, V]{op: op, emit: emit, combine: d.Combine, null: flow.NullOf[V]()}
+	j.feedsTable = op.Declared().FeedsTable()
 	j.keys, j.lefts = d.Left.Coders(op)
 	j.rights = flow.NewCoder(op, "value", d.Right)
 	j.join = NewJoin(d.Spec, op.Store(d.Store), j)
@@ -60,6 +65,8 @@ type joiner[K, L, R, V any] struct {
 	lefts   *flow.Coder[L]
 	rights  *flow.Coder[R]
 
+	feedsTable bool
+
 	// The current record, and the value of its partner.
 	key     K
 	nullKey bool
@@ -70,6 +77,9 @@ type joiner[K, L, R, V any] struct {
 }
 
 func (j *joiner[K, L, R, V]) process(side Side, value []byte) {
+	if value == nil && !j.nullKey && j.feedsTable {
+		j.op.Stop(errJoinedDelete)
+	}
 	if value == nil || j.nullKey && !j.join.spec.Outer[side] {
 		j.op.CountDropped()
 	}
