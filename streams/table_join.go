@@ -43,8 +43,8 @@ func joinTable[K, L, R, Out any](
 // JoinTables returns a view with a row for each key that both tables have. An update of either side
 // updates the result, with the later of the two timestamps. The tables must be co-partitioned.
 //
-// To combine two views of the same table, use [MapTableValues] instead. As in Kafka Streams, a join
-// of two such views sees both sides change at once, so it repeats updates and can miss a deletion.
+// A join of two views of the same table repeats updates, so [GroupTableBy] accepts it only after
+// [Table.Materialize]. [MapTableValues] can often replace such a join.
 func JoinTables[K, L, R, Out any](
 	left *Table[K, L], right *Table[K, R], join func(L, R) Out,
 ) *Table[K, Out] {

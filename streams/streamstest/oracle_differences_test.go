@@ -95,12 +95,14 @@ func withJavaLosses(topology string, records []record) []record {
 
 // deletesStaleResult reports whether a mismatch is the known difference "stale-foreign-result":
 // Java emits nothing for the last step, which changes a left row, and Go deletes a result that Java
-// still has for that row.
+// still has for that row. Java also keeps the result of a self-join whose row is deleted.
 func deletesStaleResult(topology string, steps run, got []string) bool {
 	last := steps[len(steps)-1]
 	key := formatToken(last.input.Key, last.input.NullKey)
-	if topology != "foreign-inner-stale" || last.topic != "l" || len(last.outputs) > 0 ||
-		len(got) != 1 || !strings.HasPrefix(got[0], key+" null ") {
+	mayDiffer := (topology == "foreign-inner-stale" && last.topic == "l") ||
+		(topology == "tablejoin-inner-self" && last.input.NullValue)
+	if !mayDiffer || len(last.outputs) > 0 || len(got) != 1 ||
+		!strings.HasPrefix(got[0], key+" null ") {
 		return false
 	}
 	present := false

@@ -66,6 +66,13 @@ func (n *Node) receivesThrough(kind string, t *Topic) bool {
 	})
 }
 
+// SharesSource reports whether one record of a task can reach both nodes.
+func (n *Node) SharesSource(other *Node) bool {
+	own := sources([]*Node{n})
+	isOwn := func(t *Topic) bool { return slices.Contains(own, t) }
+	return slices.ContainsFunc(sources([]*Node{other}), isOwn)
+}
+
 // follows reports whether other is n or one of its ancestors.
 func (n *Node) follows(other *Node) bool {
 	reached := map[*Node]bool{other: true}

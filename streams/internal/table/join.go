@@ -71,6 +71,8 @@ func Join[K, L, R, Out any](
 	out := Table[K, Out]{
 		Codecs: flow.Codecs[K, Out]{Key: left.Codecs.Key},
 		Stores: slices.Concat(left.Stores, right.Stores),
+
+		selfJoined: left.selfJoined || right.selfJoined || shareStore(left.Stores, right.Stores),
 		Need: func(more Needs) {
 			needs |= more
 			left.Need(more)
@@ -82,17 +84,25 @@ func Join[K, L, R, Out any](
 		},
 	}
 	out.Need(Lookups)
-	if j.rightOptional {
+	removedTogether := j.IsInner() && left.Port.Node.SharesSource(right.Port.Node)
+	if j.rightOptional || removedTogether {
 		left.Need(OldRows)
 	}
-	if j.leftOptional {
+	if j.leftOptional || removedTogether {
 		right.Need(OldRows)
 	}
 	lefts, rights := flow.Copartitioned(Keyed(left), Keyed(right))
 	out.Port = flow.Join(lefts, rights, j.Kind,
 		func(op *task.Operator, emit func(Change[K, Out])) (func(Change[K, L]), func(Change[K, R])) {
-			return joinChanges(j, right.OpenLookup(op), needs, emit),
-				joinChanges(mirrored(j), left.OpenLookup(op), needs, emit)
+			ofLeft := partnerIn[K, L](right.OpenLookup(op))
+			ofRight := partnerIn[K, R](left.OpenLookup(op))
+			if removedTogether {
+				keys := flow.NewCoder(op, "key", left.Codecs.Key)
+				l, r := new(removal[L]), new(removal[R])
+				ofLeft = orRemoved(ofLeft, keys, l, r)
+				ofRight = orRemoved(ofRight, keys, r, l)
+			}
+			return joinChanges(j, ofLeft, needs, emit), joinChanges(mirrored(j), ofRight, needs, emit)
 		}, out.Stores...)
 	out.Port.Node.Converges = true
 	return out
@@ -100,13 +110,13 @@ func Join[K, L, R, Out any](
 
 // joinChanges returns the consumer of the changes of j's left side.
 func joinChanges[K, L, R, Out any](
-	j *Joiner[L, R, Out], lookup Lookup[K, R], needs Needs, emit func(Change[K, Out]),
+	j *Joiner[L, R, Out], find partner[K, L, R], needs Needs, emit func(Change[K, Out]),
 ) func(Change[K, L]) {
 	return func(c Change[K, L]) {
 		if c.Superseded {
 			return
 		}
-		other := lookup(c.Key)
+		other := find(c)
 		if other.Present || j.rightOptional && (c.New.Present || c.Old.Present) {
 			out := Change[K, Out]{Key: c.Key, New: j.join(c.New, other, c.New.Time), Headers: c.Headers}
 			if needs&OldRows != 0 {

@@ -91,10 +91,7 @@ func (g *generator) query(depth int, partitions int32) query {
 	case "regroup":
 		return g.regroup(in)
 	case "filter":
-		return query{in.table.Filter(keep), func(key string) *string {
-			v := in.value(key)
-			return when(v != nil && keep(key, *v), show(v))
-		}}
+		return filtered(in)
 	case "map":
 		mark := func(v string) string { return v + "'" }
 		return query{streams.MapTableValues(in.table, mark), func(key string) *string {
@@ -186,33 +183,38 @@ func (g *generator) write(s *script) {
 func TestComposedTablesEqualTheirModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := &generator{t, streams.NewTopology("app"), map[string]rows{}, map[string]int32{}, 0}
-		q := g.query(rapid.IntRange(1, 3).Draw(t, "depth"), 3)
-		s := start(t, g.topology, q.table.ToStream(), streamstest.DriverConfig{
-			Partitions: g.partitions, ManualCommit: true, OnError: streams.ErrorPolicy{Skip: true},
-		})
-		got := rows{}
-		for range rapid.IntRange(4, 12).Draw(t, "commits") {
-			for range rapid.IntRange(2, 10).Draw(t, "writes") {
-				g.write(s)
-			}
-			if s.Commit(); rapid.IntRange(0, 3).Draw(t, "restart") == 0 {
-				s.Restart()
-			}
-			for _, r := range s.out.Read() {
-				got.set(r.Key, show(r.Value))
-			}
-			for _, key := range keys() {
-				if got, want := show(got.get(key)), show(q.value(key)); got != want {
-					t.Fatalf("row %q is %q, want %q, in %v", key, got, want, g.topology)
-				}
-			}
-		}
-		for _, failure := range s.Failures() {
-			if !strings.Contains(failure.Error(), poison) {
-				t.Fatal(failure)
-			}
-		}
+		g.expectModel(g.query(rapid.IntRange(1, 3).Draw(t, "depth"), 3))
 	})
+}
+
+// expectModel compares the output of q with its model, for random input.
+func (g *generator) expectModel(q query) {
+	t := g.t
+	s := start(t, g.topology, q.table.ToStream(), streamstest.DriverConfig{
+		Partitions: g.partitions, ManualCommit: true, OnError: streams.ErrorPolicy{Skip: true},
+	})
+	got := rows{}
+	for range rapid.IntRange(4, 12).Draw(t, "commits") {
+		for range rapid.IntRange(2, 10).Draw(t, "writes") {
+			g.write(s)
+		}
+		if s.Commit(); rapid.IntRange(0, 3).Draw(t, "restart") == 0 {
+			s.Restart()
+		}
+		for _, r := range s.out.Read() {
+			got.set(r.Key, show(r.Value))
+		}
+		for _, key := range keys() {
+			if got, want := show(got.get(key)), show(q.value(key)); got != want {
+				t.Fatalf("row %q is %q, want %q, in %v", key, got, want, g.topology)
+			}
+		}
+	}
+	for _, failure := range s.Failures() {
+		if !strings.Contains(failure.Error(), poison) {
+			t.Fatal(failure)
+		}
+	}
 }
 
 func TestEnrichedAggregateEqualsItsModel(t *testing.T) {

@@ -17,6 +17,10 @@ type Delta[V any] struct{ removed, added Row[V] }
 func Regroup[K, V, L, W any](
 	in Table[K, V], name string, selectGroup func(K, V) (L, W), codecs flow.Codecs[L, W],
 ) *flow.Port[flow.Record[L, Delta[W]]] {
+	if in.selfJoined {
+		in.Port.Node.Builder.Errorf("GroupTableBy: a join of two views of one table repeats updates, " +
+			"so the groups would count rows twice; call Materialize on the joined table")
+	}
 	in.Need(OldRows)
 	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
 	member := func(key K, row Row[V]) (group L, selected Row[W]) {

@@ -74,6 +74,9 @@ type Table[K, V any] struct {
 	// OpenLookupAt is like OpenLookup, and is nil unless the table is versioned.
 	OpenLookupAt func(*task.Operator) LookupAt[K, V]
 	Stores       []*graph.Store
+	// selfJoined is set for a view that joins a store with itself. Both sides then change at once, so
+	// Change.Old can combine the old row of one with the new row of the other.
+	selfJoined bool
 }
 
 // Keyed returns the table as an input of a join by key.

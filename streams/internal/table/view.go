@@ -8,7 +8,8 @@ import (
 // Filter hides the rows that keep rejects. It emits nothing for a row that stays absent, unless in
 // is versioned: there, the deletion also ends any older version that arrives later.
 func Filter[K, V any](in Table[K, V], keep func(K, V) bool) Table[K, V] {
-	out := view(in, "Filter", !in.IsVersioned(), func(key K, row Row[V]) Row[V] {
+	skipAbsent := !in.IsVersioned() && !in.selfJoined
+	out := view(in, "Filter", skipAbsent, func(key K, row Row[V]) Row[V] {
 		if row.Present && keep(key, row.Value) {
 			return row
 		}
@@ -48,7 +49,7 @@ func view[K, V, W any](
 		}
 	}
 	out := Table[K, W]{
-		Port: flow.Then(in.Port, kind, open), Stores: in.Stores,
+		Port: flow.Then(in.Port, kind, open), Stores: in.Stores, selfJoined: in.selfJoined,
 		Codecs:   flow.Codecs[K, W]{Key: in.Codecs.Key},
 		OpenScan: viewScan(in, transform),
 		Need: func(more Needs) {
