@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -269,19 +268,17 @@ func (c *checkpointer) readCheckpoints(ctx context.Context) error {
 		return nil
 	}
 	err := c.target.Log(c.topic, 0).Scan(ctx, 0, func(r *kgo.Record) {
-		key, value := kbin.Reader{Src: r.Key}, kbin.Reader{Src: r.Value}
-		group := key.String()
-		p := connect.TopicPartition{Topic: key.String(), Partition: key.Int32()}
-		version := value.Int16()
-		value.Int64() // the source offset
-		offset := value.Int64()
-		if !key.Ok() || !value.Ok() || version != 0 || !owns(c.task, group, 0) {
+		const offsetAt = 2 + 8 // after the version and the source offset
+		group, key := cutString(r.Key)
+		topic, key := cutString(key)
+		if len(key) != 4 || len(r.Value) < offsetAt+8 || !owns(c.task, group, 0) {
 			return
 		}
+		p := connect.TopicPartition{Topic: topic, Partition: int32(binary.BigEndian.Uint32(key))}
 		if c.stored[group] == nil {
 			c.stored[group] = nextOffsets{}
 		}
-		c.stored[group][p] = offset
+		c.stored[group][p] = int64(binary.BigEndian.Uint64(r.Value[offsetAt:]))
 	})
 	if err == nil || errors.Is(err, kerr.TopicAuthorizationFailed) ||
 		errors.Is(err, kerr.UnstableOffsetCommit) {
@@ -292,4 +289,13 @@ func (c *checkpointer) readCheckpoints(ctx context.Context) error {
 
 func appendString(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
+}
+
+// cutString reverses appendString. The rest of a malformed input is empty.
+func cutString(src []byte) (s string, rest []byte) {
+	if len(src) < 2 {
+		return "", nil
+	}
+	end := min(2+int(binary.BigEndian.Uint16(src)), len(src))
+	return string(src[2:end]), src[end:]
 }
