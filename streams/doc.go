@@ -77,7 +77,8 @@
 //
 // # Differences from Kafka Streams
 //
-// Deletes pass through filters and joins with tables, and windows do not count them.
+// Deletes pass through filters and joins with tables, and windows do not count them. A left or
+// outer join of streams waits for the grace even if a record arrives after the end of its window.
 //
 // Exactly-once processing is the default, and local state survives a crash. Stores need names and
 // are in memory by default, and [Table.Coalesce] replaces the update cache. Timers and punctuators

@@ -37,8 +37,8 @@ func Join[K, L, R, V any](
 
 // LeftJoin is [Join], and also emits combine(l, nil) for each left record without a partner.
 //
-// That result has the record's time. It is emitted at once if the key is null or the window has
-// already ended. Otherwise it waits until the join's input has passed the window and its grace.
+// That result has the record's time. It is emitted at once if the key is null. Otherwise it waits
+// until the join's input has passed the window and its grace.
 // As in Kafka Streams, these results are emitted in batches, which can double the wait. See also
 // [Windows.EmitOnClose] for input that is filtered out, and [Topology.AdvanceWhenIdle].
 func LeftJoin[K, L, R, V any](

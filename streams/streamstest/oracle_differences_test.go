@@ -121,3 +121,20 @@ func deletesStaleResult(topology string, steps run, got []string) bool {
 func closesByNullValue(topology string, s step, got []string) bool {
 	return topology == "sliding-rekeyed" && s.input.NullValue && len(s.outputs) == 0 && len(got) > 0
 }
+
+// awaitsPartner reports whether the last step shows a known difference of left and outer joins. If
+// a record arrives after the end of its window, Java emits it as unmatched at once, whereas Go
+// waits for the grace. From then on, the two emit unmatched records at different steps.
+func awaitsPartner(topology string, steps run, got []string) bool {
+	last := steps[len(steps)-1]
+	isOuter := strings.HasPrefix(topology, "join-left") || strings.HasPrefix(topology, "join-outer")
+	isLater := func(s step) bool { return s.input.Time.After(last.input.Time) }
+	mayHaveEnded := slices.ContainsFunc(steps, isLater) || strings.Contains(topology, "-after-")
+	hasGrace := !strings.HasSuffix(topology, "-grace0")
+	return isOuter && mayHaveEnded && hasGrace && len(got) < len(last.outputs)
+}
+
+func withoutUnmatched(outputs []string) []string {
+	isUnmatched := func(output string) bool { return strings.Contains(output, "?") }
+	return slices.DeleteFunc(slices.Clone(outputs), isUnmatched)
+}

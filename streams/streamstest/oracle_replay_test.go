@@ -83,8 +83,17 @@ func TestMatchesJava(t *testing.T) {
 }
 
 func compare(t *testing.T, topology string, between schedule, steps run, outputs [][]record) {
+	onlyMatches := false
 	for i, s := range steps {
 		got := formatRecords(withJavaLosses(topology, outputs[i]))
+		onlyMatches = onlyMatches || awaitsPartner(topology, steps[:i+1], got)
+		if onlyMatches && strings.HasSuffix(topology, "-counted") {
+			return // the counts include the unmatched records
+		}
+		if onlyMatches {
+			got = withoutUnmatched(got)
+			s.outputs = withoutUnmatched(s.outputs)
+		}
 		if closesByNullValue(topology, s, got) {
 			return // the states differ from here on
 		}

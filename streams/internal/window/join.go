@@ -150,7 +150,8 @@ func (j *Join) advanceSide(side Side, time int64) {
 }
 
 // match emits a result for each partner of a record. An outer record without a partner is stored as
-// pending, or emitted at once if its window has ended.
+// pending, or emitted at once if its window has closed. Kafka Streams ignores the grace here, and
+// so reports a record as unmatched although its partner arrives in time.
 func (j *Join) match(side Side, key []byte, r record) {
 	other := side.other()
 	interval := Window{r.time - j.spec.Reach[other], r.time + j.spec.Reach[side]}
@@ -166,7 +167,7 @@ func (j *Join) match(side Side, key []byte, r record) {
 	if len(partners) > 0 || !j.spec.Outer[side] {
 		return
 	}
-	if interval.End < j.observed {
+	if j.closed(side, r.time) {
 		j.joiner.Unmatched(side)
 		return
 	}

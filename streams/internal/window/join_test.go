@@ -100,7 +100,7 @@ func TestJoinMatchesModel(t *testing.T) {
 			}
 			observed = max(observed, in.time)
 			equal(t, "partners", m.add(in, []byte(p.unmatched)), p.partners)
-			early := bytes.Trim([]byte(p.unmatched), m.unmatched(observed))
+			early := bytes.Trim([]byte(p.unmatched), m.unmatched(observed-m.Grace))
 			equal(t, "emitted too early", "", string(early))
 		}
 		suite.NoError(t, j.Advance(observed))
