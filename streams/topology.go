@@ -82,16 +82,7 @@ func (t *Topology) Mermaid() string {
 	return g.Mermaid()
 }
 
-// build returns the graph for a real cluster. Package streamstest builds its own, without the
-// default of LimitTimeAhead, because the times in a test need not relate to its wall clock.
-func (t *Topology) build() (*graph.Graph, error) {
-	g, err := t.builder.Build()
-	if err == nil && g.AheadMillis == 0 {
-		g.AheadMillis = time.Hour.Milliseconds()
-		g.ClockBound = true
-	}
-	return g, err
-}
+func (t *Topology) build() (*graph.Graph, error) { return t.builder.BuildForCluster() }
 
 // requireFunc records an error unless a step's callback is set.
 func (t *Topology) requireFunc(step string, set bool) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"odradek/internal/client/manifest"
 )
@@ -35,6 +36,17 @@ type Subtopology struct {
 	Nodes   []*Node
 	Sources []*Topic
 	Stores  []*Store // without global stores
+}
+
+// BuildForCluster is Build with the default of LimitTimeAhead. Package streamstest does without it,
+// because the times in a test need not relate to its wall clock.
+func (b *Builder) BuildForCluster() (*Graph, error) {
+	g, err := b.Build()
+	if err == nil && g.AheadMillis == 0 {
+		g.AheadMillis = time.Hour.Milliseconds()
+		g.ClockBound = true
+	}
+	return g, err
 }
 
 // Build returns the graph, or all validation errors. It does not change the builder.
