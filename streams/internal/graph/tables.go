@@ -3,7 +3,7 @@ package graph
 import "slices"
 
 // FillsTable reports whether the records of a user's topic become the rows of a table, through
-// steps that have no state. The table then needs the topic from its first record.
+// steps that keep no state of their own. The table then needs the topic from its first record.
 func (g *Graph) FillsTable(topic string) bool {
 	carries := map[*Node]bool{}
 	carried := func(n *Node) bool { return carries[n] }
@@ -17,6 +17,8 @@ func (g *Graph) FillsTable(topic string) bool {
 		case !slices.ContainsFunc(n.Parents, carried):
 		case n.Kind == "ToTable":
 			return true
+		case n.isKind("JoinTable", "LeftJoinTable"): // their stores are those of the other table
+			carries[n] = true
 		default:
 			carries[n] = !slices.ContainsFunc(n.Stores, partitioned)
 		}
