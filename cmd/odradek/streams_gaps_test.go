@@ -112,3 +112,42 @@ func TestStreamsRemediesForDeletedInput(t *testing.T) {
 	f.expect(accept, "accept cities", "accept names-0")
 	runs("1NC 3NC 4N? 6N? 6??")
 }
+
+func TestStreamsRemediesForExpiredTombstones(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0",
+		"--log.cleaner.backoff.ms", "20")}
+	f.broker.mustRunAll(t, "topics create orders", "topics create cities",
+		"topics create names --config cleanup.policy=compact --config delete.retention.ms=0 "+
+			"--config segment.ms=1 --config min.cleanable.dirty.ratio=0")
+	send := func(topic, key, value string) {
+		f.run(`{"key":"`+key+`","value":`+value+"}\n", "produce --json "+topic)
+	}
+	runs := func(want string) {
+		t.Helper()
+		if err := f.label(want); err != "" {
+			t.Fatal(err)
+		}
+	}
+	send("names", "k", `"N"`)
+	send("orders", "k", `"1"`)
+	runs("1N?")
+
+	send("names", "k", "null")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	wait.Until(ctx, 50*time.Millisecond, func() bool {
+		send("names", "other", `"O"`)
+		return !strings.Contains(f.run("", "consume names --json"), `"k"`)
+	})
+	const accept, reset = "streams reset shop --accept-loss --execute", "streams reset shop --execute"
+	if err := f.label("nothing"); !strings.Contains(err, accept) || !strings.Contains(err, reset) {
+		t.Fatalf("the error is %q", err)
+	}
+	f.expect(accept, "accept names-0", "keeps their rows")
+	send("orders", "k", `"2"`)
+	runs("1N? 2N?")
+	f.expect(reset, "reset application shop")
+	runs("1N? 2N? 1?? 2??")
+}

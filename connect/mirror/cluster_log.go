@@ -3,7 +3,6 @@ package mirror
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -17,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/client/gateway"
 	"odradek/internal/client/rawfetch"
 	"odradek/internal/protocol/ancestry"
-	"odradek/internal/protocol/wiretag"
 )
 
 const (
@@ -92,26 +91,12 @@ func (l *partitionLog) Bounds(ctx context.Context) (start, end int64, err error)
 // ExpiredEnd returns an offset above every tombstone that compaction has removed as expired. Apache
 // Kafka does not report it, so there it is math.MaxInt64.
 func (l *partitionLog) ExpiredEnd(ctx context.Context) (int64, error) {
-	wanted := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
-	wanted.Partition = l.Partition
-	wanted.UnknownTags.Set(wiretag.ExpiredEnd, nil)
-	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
-	request.ReplicaID = -1
-	request.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: l.Topic,
-		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{wanted}}}
-	response, err := l.request(ctx, request)
+	response, err := l.request(ctx, gateway.ExpiredEndRequest(l.Topic, l.Partition))
 	if err != nil {
 		return 0, err
 	}
-	for _, topic := range response.(*kmsg.OffsetForLeaderEpochResponse).Topics {
-		for _, p := range topic.Partitions {
-			if value, _ := wiretag.Read(&p.UnknownTags, wiretag.ExpiredEnd); len(value) == 8 {
-				return int64(binary.BigEndian.Uint64(value)), nil
-			}
-			err = kerr.ErrorForCode(p.ErrorCode)
-		}
-	}
-	return math.MaxInt64, err
+	end, code := gateway.ExpiredEndOf(response.(*kmsg.OffsetForLeaderEpochResponse))
+	return end, kerr.ErrorForCode(code)
 }
 
 // Lookup returns the record or transaction marker at an offset, even if it was aborted. It returns

@@ -44,6 +44,9 @@ type Admin interface {
 	// EpochEnd returns the offset after the records of a leader epoch and of all earlier ones, or a
 	// negative number if the leader does not know the epoch (KIP-320).
 	EpochEnd(p TopicPartition, leaderEpoch int32) (int64, error)
+	// ExpiredEnd returns an offset above every tombstone that compaction has removed as expired.
+	// Apache Kafka does not report it, so there it is math.MaxInt64.
+	ExpiredEnd(p TopicPartition) (int64, error)
 	// DeleteRecords deletes the records before each offset.
 	DeleteRecords(before []Offset) error
 	// FetchOffsets returns a group's committed offsets, or NoOffset. While an open transaction has

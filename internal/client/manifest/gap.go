@@ -9,7 +9,8 @@ import (
 
 // Gap is an operator's consent to continue at the start of a partition that has lost the records
 // from Offset on. It has no end, because retention may delete more before a task gets there. A
-// global table is always loaded from offset 0, so the consent to its gap lasts.
+// global table is always loaded from offset 0, so the consent to its gap lasts. The consent also
+// covers the tombstones from Offset on that have expired before a table has read them.
 type Gap struct {
 	Topic     ID    `json:"topicId"`
 	Partition int32 `json:"partition"`

@@ -19,6 +19,7 @@ import (
 //	deploymentEntry      the Log's    deployment: 32 | CRC-32 of the subtopology's hash: 32
 //	watermarkEntry       zero         the lowest order time that the input has yet to process
 //	inputTimeEntry       zero         the event time of the input's latest record
+//	caughtUpEntry        zero         when a table's input last had no record from the offset on
 //	heldEntry + a topic  zero         the lowest time that the task holds back from that topic
 //	factsEntry           zero         the length of the facts, which follow as the rest of the stamp
 const (
@@ -29,6 +30,7 @@ const (
 	factsEntry      = "(facts)"
 	watermarkEntry  = "(watermark)"
 	inputTimeEntry  = "(input time)"
+	caughtUpEntry   = "(caught up)"
 	heldEntry       = "(held)"
 	// reorderedFlag is the highest bit of the value of deploymentEntry; see Stamp.Reordered.
 	reorderedFlag = 1 << 63
@@ -132,6 +134,12 @@ func (s Stamp) WithInputTime(time int64) Stamp { return s.with(inputTimeEntry, I
 
 // InputTime is like Watermark, for the argument of WithInputTime.
 func (s Stamp) InputTime(offset int64) int64 { return s.timeAt(inputTimeEntry, offset) }
+
+// WithCaughtUp adds the time from which the retention of a table's unread tombstones counts.
+func (s Stamp) WithCaughtUp(time int64) Stamp { return s.with(caughtUpEntry, ID{}, uint64(time)) }
+
+// CaughtUp is like Watermark, for the argument of WithCaughtUp.
+func (s Stamp) CaughtUp(offset int64) int64 { return s.timeAt(caughtUpEntry, offset) }
 
 // WithHeld adds the lowest time of the records that the task holds back from a repartition topic.
 func (s Stamp) WithHeld(topic string, time int64) Stamp {

@@ -23,8 +23,8 @@
 //
 // Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go. The files
 // setup.go, offsets.go and growth.go keep the topology, the offsets and the topics consistent
-// with the manifest, and gaps.go stops at deleted input. The files limits.go and rejection.go
-// handle output that a broker rejects.
+// with the manifest, and gaps.go and tombstones.go stop at deleted input. The files limits.go and
+// rejection.go handle output that a broker rejects.
 // The file facts.go records what package recovery compares after a restore, and losses.go looks for
 // reasons to compare it. The files order.go and watermarks.go connect package watermark.
 package engine

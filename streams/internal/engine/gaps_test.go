@@ -3,11 +3,14 @@ package engine_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/client/manifest"
 	"odradek/internal/testing/suite"
+	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )
@@ -184,4 +187,83 @@ func deletedInRepartitionTopic(f *fixture) {
 	f.produce(repartition, "word", "lost")
 	f.purge(repartition)
 	f.start(wordCount(), streams.Config{}).expectError("before they were processed")
+}
+
+func copyTable(topic string) *streams.Topology {
+	t := streams.NewTopology("app")
+	from(t, topic).ToTable("rows").ToStream().To("out", streams.String, streams.String)
+	return t
+}
+
+// With a retention of 0, every downtime and every first load outlasts the retention.
+func TestTableMissesTombstone(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, nodetest.Setting("log.cleaner.backoff.ms", "20"))
+	f.cluster.CreateTopic("in", 1, "cleanup.policy=compact", "delete.retention.ms=0",
+		"segment.ms=1", "min.cleanable.dirty.ratio=0")
+	// compact overwrites another row until compaction has removed all current records.
+	compact := func() {
+		end := f.endOf("in")
+		f.await("the compaction", func() bool {
+			f.produce("in", "filler", "row")
+			return f.read("in", 1)[0].Offset >= end
+		})
+	}
+	remove := func(key string) {
+		tombstone := &kgo.Record{Topic: "in", Key: []byte(key)}
+		suite.NoError(f, f.client.ProduceSync(f.Context(), tombstone).FirstErr())
+		compact()
+	}
+	catchUp := func() {
+		in := f.start(copyTable("in"), streams.Config{})
+		f.await("the end of the input", func() bool { return f.positionIn("in").At == f.endOf("in") })
+		in.stop()
+	}
+
+	// The first load needs no earlier delete.
+	f.produce("in", "early", "row")
+	remove("early")
+	catchUp()
+
+	// Overwritten values are no loss.
+	f.produce("in", "filler", "overwritten")
+	compact()
+	f.produce("in", "late", "row")
+	catchUp()
+
+	remove("late")
+	for range 2 {
+		f.start(copyTable("in"), streams.Config{}).expectError("may have removed deletes")
+	}
+}
+
+func (f *fixture) endOf(topic string) int64 {
+	f.Helper()
+	ends, err := f.admin.ListEndOffsets(f.Context(), topic)
+	suite.NoError(f, err)
+	return ends[topic][0].Offset
+}
+
+// positionIn returns the application's committed offset in partition 0, or the zero value.
+func (f *fixture) positionIn(topic string) kadm.Offset {
+	offsets, _ := f.admin.FetchOffsets(f.Context(), "app")
+	return offsets[topic][0].Offset
+}
+
+// Otherwise a short downtime after a quiet day would count as a long one.
+func TestIdleTableStaysUpToDate(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.cluster.CreateTopic("in", 1, "cleanup.policy=compact")
+	f.produce("in", "k", "row")
+	s := steppedEngine{config: engine.Config{MaintenanceInterval: 100 * time.Millisecond}}
+	s.start(f, copyTable("in"))
+	s.process(1)
+	tomorrow := time.Now().Add(24 * time.Hour).UnixMilli()
+	s.until("the first commit", func(*engine.View) bool { return f.positionIn("in").At == 1 })
+	s.skew += 25 * time.Hour
+	s.until("a commit with the new time", func(*engine.View) bool {
+		_, stamp := manifest.CutStamp(f.positionIn("in").Metadata)
+		return stamp.CaughtUp(1) > tomorrow
+	})
 }

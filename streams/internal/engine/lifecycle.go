@@ -51,6 +51,8 @@ type assigned struct {
 
 	inputTimes map[string]int64 // the committed Input.Time by topic, if active and prepared
 
+	tableInputs map[string]*tableInput // by topic, if active and prepared
+
 	retry    backoff
 	retryAt  time.Time
 	rejected *gateway.Offset // an input position that a broker found out of range

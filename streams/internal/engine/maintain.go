@@ -10,6 +10,7 @@ import (
 func (e *Engine) maintain() error {
 	if !e.gateway.Now().Before(e.maintenanceAt) {
 		e.trimRepartitionTopics()
+		e.renewTableInputs()
 		e.deleteDormant()
 		e.saveInventory()
 		e.deployment.unchecked = true

@@ -40,6 +40,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	}
 	t.loadOrder(stamps)
 	e.loadClosing(t, stamps)
+	e.loadTableInputs(t, stamps)
 	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	exists := func(o gateway.Offset) bool { return o.Offset != gateway.NoOffset }
 	t.rewound = !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.offsets, exists)
@@ -159,6 +160,7 @@ func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset 
 		own := stamp.WithInput(e.layout.IDs[o.Topic], o.Offset)
 		own = t.stampOrder(t.runner.Inputs()[i], &offsets[i], own)
 		own = e.stampClosing(t, t.runner.Inputs()[i], own)
+		own = t.stampCaughtUp(o, own)
 		if i == 0 {
 			offsets[i].Metadata = t.facts.Stamp(offsets[i].Metadata, own)
 		} else {

@@ -130,6 +130,10 @@ func (e *Engine) enqueue(batch gateway.Batch) error {
 	case batch.Err != nil:
 		return batch.Err
 	default:
+		if err := e.checkTombstones(t, batch); err != nil {
+			e.abort() // the reader has passed the batch
+			return err
+		}
 		records := t.facts.WithoutVoid(batch.TopicPartition, batch.Records)
 		t.runner.Input(batch.Topic).Add(records, batch.Next)
 	}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"time"
 
 	"odradek/internal/client/gateway"
 )
@@ -29,11 +30,34 @@ const (
 type tombstones struct {
 	// doubtEnd is 0, or the end of the skipped offsets that may have held such a tombstone.
 	doubtEnd int64
-	// The checkpoint's time becomes goalMillis when its offset reaches goal, if that is not 0.
-	goal, goalMillis int64
+	// goal advances the checkpoint's time.
+	goal Goal
 	// digest covers the records that a fresh restore has read, and overlap those below previous.end.
 	digest, overlap uint64
 	previous        finishedRestore
+}
+
+// Goal is an end offset that a log had at or after a time. A reader that gets there is up to date
+// as of that time, even if it never reaches the current end. The zero value is no goal.
+type Goal struct {
+	end, millis int64
+	pending     bool
+}
+
+// Offer sets the goal. A pending one yields only to one that the reader's position has reached.
+func (g *Goal) Offer(end int64, at time.Time, position int64) {
+	if !g.pending || position >= end {
+		*g = Goal{end, at.UnixMilli(), true}
+	}
+}
+
+// Reach ends the goal and returns its time, if position has reached it.
+func (g *Goal) Reach(position int64) (millis int64, reached bool) {
+	if !g.pending || position < g.end {
+		return 0, false
+	}
+	g.pending = false
+	return g.millis, true
 }
 
 // finishedRestore identifies the records that a fresh restore read.
@@ -68,11 +92,9 @@ func (l *changelog) advance(batch gateway.Batch) {
 		}
 	}
 	l.checkpoint.Offset = batch.Next
-	if t.goal == 0 || batch.Next >= batch.LastStableOffset {
-		t.goal, t.goalMillis = batch.LastStableOffset, batch.RequestedAt.UnixMilli()
-	}
-	if batch.Next >= t.goal {
-		l.checkpoint.Time, t.goal = t.goalMillis, 0
+	t.goal.Offer(batch.LastStableOffset, batch.RequestedAt, batch.Next)
+	if millis, reached := t.goal.Reach(batch.Next); reached {
+		l.checkpoint.Time = millis
 	}
 }
 

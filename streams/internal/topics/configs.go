@@ -50,8 +50,8 @@ const (
 	repartitionTopic
 )
 
-// TombstoneMillis returns the delete.retention.ms of a store's topic, or the default if the
-// application may not describe the topic's configs.
+// TombstoneMillis returns the delete.retention.ms of a store's topic or a table's input, or the
+// default if the application may not describe the topic's configs.
 func (c Configs) TombstoneMillis(topic string) int64 {
 	if p, known := c.policies[topic]; known {
 		return p.tombstoneMillis
@@ -69,7 +69,7 @@ func (s Setup) CheckConfigs(set *Set) (changed bool, err error) {
 // loadConfigs reads and checks the settings of the topics in set, all of which exist.
 func (s Setup) loadConfigs(set *Set) (err error) {
 	set.Configs, err = s.readConfigs(slices.DeleteFunc(slices.Clone(set.names),
-		func(name string) bool { return s.purposeOf(name) == userTopic }))
+		func(name string) bool { return s.purposeOf(name) == userTopic && !s.Graph.FillsTable(name) }))
 	return err
 }
 
@@ -83,6 +83,7 @@ func (s Setup) readConfigs(names []string) (Configs, error) {
 	for _, name := range names {
 		p, known := c.policies[name]
 		switch use := s.purposeOf(name); {
+		case use == userTopic: // only its tombstone retention matters
 		case !known:
 			denied = append(denied, name)
 		case use != globalTopic:

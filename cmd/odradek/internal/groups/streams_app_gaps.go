@@ -29,13 +29,19 @@ func (a *streamsApp) planGaps() (steps []appResetStep, err error) {
 				next.Gaps = append(next.Gaps, manifest.Gap{Topic: t.ID, Partition: p.Partition})
 			}
 			position, known := a.position(p)
-			if !known || starts[i] <= max(position, 0) {
+			if !known {
+				continue
+			}
+			loss, err := a.describeLoss(p, position, starts[i])
+			if err != nil {
+				return nil, err
+			}
+			if loss == "" {
 				continue
 			}
 			next.Gaps = append(next.Gaps,
 				manifest.Gap{Topic: t.ID, Partition: p.Partition, Offset: position})
-			steps = append(steps, appResetStep{acceptAction, p.String(),
-				fmt.Sprintf("the deleted records from offset %d on are skipped", max(position, 0)), nil})
+			steps = append(steps, appResetStep{acceptAction, p.String(), loss, nil})
 		}
 	}
 	if len(steps) == 0 || !a.Recorded {
@@ -43,6 +49,30 @@ func (a *streamsApp) planGaps() (steps []appResetStep, err error) {
 			"either continues or names the loss", a.ID)
 	}
 	return append(steps, a.updateManifest(next, "instances continue with the remaining input")), nil
+}
+
+// describeLoss returns what a task can miss if it continues at position, or "".
+func (a *streamsApp) describeLoss(p gateway.TopicPartition, position, start int64) (string, error) {
+	if from := max(position, 0); start > from {
+		return fmt.Sprintf("the deleted records from offset %d on are skipped", from), nil
+	}
+	i, found := slices.BinarySearchFunc(a.offsets, p, gateway.Offset.Compare)
+	if !found {
+		return "", nil
+	}
+	if _, stamp := manifest.CutStamp(a.offsets[i].Metadata); stamp.CaughtUp(position) < 0 {
+		return "", nil // it fills no table
+	}
+	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, []gateway.TopicPartition{p})
+	if err != nil || ends[0] <= position {
+		return "", err
+	}
+	expiredEnd, err := a.gateway.ExpiredEnd(p)
+	if err != nil || expiredEnd <= position {
+		return "", err
+	}
+	return fmt.Sprintf("if tombstones from offset %d on have expired, its table keeps their rows",
+		position), nil
 }
 
 // readTopics returns the topics of the application's tasks and global tables.

@@ -341,6 +341,21 @@ func (c *Client) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (int64, e
 	return end, err
 }
 
+// ExpiredEnd implements gateway.Admin.
+func (c *Client) ExpiredEnd(p gateway.TopicPartition) (end int64, err error) {
+	err = c.Call("find the expired tombstones", func(t Transport) error {
+		request := gateway.ExpiredEndRequest(p.Topic, p.Partition)
+		response, err := send[*kmsg.OffsetForLeaderEpochResponse](t, request)
+		if err != nil {
+			return partitionError{p, err}
+		}
+		var code int16
+		end, code = gateway.ExpiredEndOf(response)
+		return partitionCode(p.Topic, p.Partition, code)
+	})
+	return end, err
+}
+
 // DeleteRecords implements gateway.Admin. It does not retry and waits only briefly for followers:
 // deleting is never urgent, and the caller has records to process.
 func (c *Client) DeleteRecords(before []gateway.Offset) error {

@@ -1,0 +1,121 @@
+package engine
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
+	"odradek/streams/internal/replica"
+)
+
+// A table keeps a deleted row forever if compaction removes the tombstone from its input before the
+// task reads it. As package replica explains, that cannot happen until delete.retention.ms after
+// the task was last up to date. A store is then restored again, but a table's earlier updates have
+// had their effects, so the task stops at the first compacted offset instead.
+const (
+	// renewalsPerRetention is how often an idle input commits its time within delete.retention.ms.
+	renewalsPerRetention = 24
+	// firstLoadMillis is the time that a table may always take to catch up for the first time. It
+	// meets the gaps of all earlier compactions, so a retention of seconds would always stop it.
+	firstLoadMillis = 10 * 60 * 1000
+)
+
+// tableInput tracks when a task was last up to date with an input that fills a table.
+type tableInput struct {
+	caughtUpMillis int64
+	goal           replica.Goal
+}
+
+// advance reports whether position has reached the goal.
+func (in *tableInput) advance(position int64) bool {
+	millis, reached := in.goal.Reach(position)
+	if reached {
+		in.caughtUpMillis = millis
+	}
+	return reached
+}
+
+// loadTableInputs continues the times of a task's last commit.
+func (e *Engine) loadTableInputs(t *assigned, stamps []manifest.Stamp) {
+	t.tableInputs = map[string]*tableInput{}
+	for i, o := range t.offsets {
+		if !e.config.Graph.FillsTable(o.Topic) {
+			continue
+		}
+		millis := stamps[i].CaughtUp(o.Offset)
+		if millis < 0 || o.Offset <= 0 || e.isAccepted(o.TopicPartition, o.Offset) {
+			// The tombstone of a value that still exists has its whole retention ahead of it.
+			extension := max(firstLoadMillis-e.layout.Configs.TombstoneMillis(o.Topic), 0)
+			millis = e.gateway.Now().UnixMilli() + extension
+		}
+		t.tableInputs[o.Topic] = &tableInput{caughtUpMillis: millis}
+	}
+}
+
+// checkTombstones fails if a batch may have skipped a tombstone that a table needs.
+func (e *Engine) checkTombstones(t *assigned, batch gateway.Batch) error {
+	in := t.tableInputs[batch.Topic]
+	if in == nil {
+		return nil
+	}
+	position := t.runner.Input(batch.Topic).Position()
+	in.advance(position)
+	in.goal.Offer(batch.LastStableOffset, batch.RequestedAt, position)
+	age := e.gateway.Now().UnixMilli() - in.caughtUpMillis
+	if batch.GapEnd == 0 || age < e.layout.Configs.TombstoneMillis(batch.Topic) {
+		return nil
+	}
+	expiredEnd, err := e.gateway.ExpiredEnd(batch.TopicPartition)
+	if err != nil || expiredEnd <= position {
+		return err
+	}
+	application := e.config.Graph.Application
+	return &manifest.ConflictError{Application: application, Conflicts: []manifest.Conflict{{
+		Subject: fmt.Sprintf("input %q", batch.Topic),
+		Difference: fmt.Sprintf("its table was last up to date %v ago, which exceeds "+
+			"delete.retention.ms, so compaction may have removed deletes from offset %d of %s on",
+			(time.Duration(age) * time.Millisecond).Round(time.Second), position, batch.TopicPartition),
+		Choices: []string{"to keep the state, with any rows that were deleted: " + e.acceptance()},
+	}}}
+}
+
+// renewTableInputs keeps the committed times of idle inputs recent. After a failure, the next
+// maintenance tries again.
+func (e *Engine) renewTableInputs() {
+	now := e.gateway.Now()
+	var due []gateway.TopicPartition
+	for _, t := range e.running {
+		for _, o := range t.offsets {
+			interval := e.layout.Configs.TombstoneMillis(o.Topic) / renewalsPerRetention
+			if in := t.tableInputs[o.Topic]; in != nil && now.UnixMilli()-in.caughtUpMillis >= interval {
+				due = append(due, o.TopicPartition)
+			}
+		}
+	}
+	if len(due) == 0 {
+		return
+	}
+	ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, due)
+	if err != nil {
+		return
+	}
+	for i, p := range due {
+		t := e.inputs[p]
+		in, position := t.tableInputs[p.Topic], t.runner.Input(p.Topic).Position()
+		in.goal.Offer(ends[i], now, position)
+		if in.advance(position) {
+			t.runner.Touch()
+		}
+	}
+}
+
+// stampCaughtUp adds the time of a table's input to the stamp of its offset.
+func (t *assigned) stampCaughtUp(o gateway.Offset, stamp manifest.Stamp) manifest.Stamp {
+	in := t.tableInputs[o.Topic]
+	if in == nil {
+		return stamp
+	}
+	in.advance(o.Offset)
+	return stamp.WithCaughtUp(in.caughtUpMillis)
+}
