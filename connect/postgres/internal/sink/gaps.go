@@ -32,7 +32,6 @@ const (
 			FROM ` + routesTable + ` WHERE (connector, topic) = ($1, g.topic) AND origin <> 'gap'
 			GROUP BY 1) t ON true
 		WHERE (g.connector, g.target, g.origin) = ($1, '', 'gap')
-			AND g.history::json->>'Captured' = 'true'
 			AND (g.history::json->>'Before')::bigint > coalesce(
 				CASE g.history::json->>'Stale' WHEN 'true' THEN truncated ELSE whole END, 0)
 		ORDER BY g.history::json->>'Stale', g.partition`
@@ -42,12 +41,22 @@ const (
 type gap struct {
 	// Before is in milliseconds. It is the sink's time until the first record has arrived.
 	Before int64
-	// Captured means that the records are known to be change events. Other gaps are harmless.
+	// Captured means that the records are known to be change events. See also matters.
 	Captured bool
 	// Stale means that the tables have older rows, which the missing records may have deleted.
 	Stale bool
 	// Prefix is the source's topic.prefix, if it is known.
 	Prefix string `json:",omitempty"`
+}
+
+// matters reports whether the missing records were change events. A partition that has expired
+// entirely may never get a record that shows it. The topic's other partitions then decide, or its
+// name until any record has arrived.
+func (g gap) matters(topic string, routed bool, o origin) bool {
+	if routed {
+		return g.Captured || o.Table != ""
+	}
+	return g.Captured || defaultTopicName.MatchString(topic)
 }
 
 // copies reports whether each record replaces the row of its key.
@@ -190,6 +199,9 @@ func (s *offsetStore) reportGaps(ctx context.Context, failures map[string]error)
 			continue
 		}
 		_ = json.Unmarshal([]byte(r[4]), &o) // without a route, the topic names the source table
+		if !g.matters(p.Topic, r[4] != "", o) {
+			continue
+		}
 		cause := "its copy lacks rows whose change events were deleted or incomplete; run "
 		if g.Stale {
 			cause = "the topic was recreated, so its copy may have deleted rows or lack others; run `" +

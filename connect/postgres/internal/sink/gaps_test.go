@@ -55,6 +55,23 @@ func TestLateSinkOfAnEmptyTopic(t *testing.T) {
 	s.expectStatus("")
 }
 
+func TestEmptyPartitionIsJudgedByTheOthers(t *testing.T) {
+	for want, m := range map[string]message{"connect snapshot": timed("c", 1), "": flat(1, "{}")} {
+		s := lateSink(t, replicate)
+		other, group := s.connect(s.settings), s.group
+		group.Partition = 1
+		suite.NoError(t, other.resume(group))
+		s.write(m)
+		other.expectStatus(want)
+	}
+}
+
+func TestEmptyTopicIsJudgedByItsName(t *testing.T) {
+	if g := (gap{}); !g.matters("db.shop.t", false, origin{}) || g.matters("clicks", false, origin{}) {
+		t.Error("only the name of a source's topic should count")
+	}
+}
+
 func TestSnapshotMustFollowTheGapOfEachPartition(t *testing.T) {
 	s := lateSink(t, replicate)
 	other, group := s.connect(s.settings), s.group
