@@ -329,7 +329,7 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 
 func (s *sinkSession) gapError(p gateway.TopicPartition, offset, logStart int64) error {
 	return s.haltPartition(p, "the target continues at offset %d, as after a restore, but the "+
-		"records before offset %d have been deleted", offset, logStart)
+		"records before offset %d have been deleted%s", offset, logStart, rebuildAdvice)
 }
 
 // listBounds returns the offset of each gateway.Boundary of p.

@@ -19,6 +19,10 @@ import (
 // The connector's active topics distinguish the two. A topic becomes active only once all its
 // partitions have offsets (see adoptTopics), and a reset of the offsets empties the list.
 
+// rebuildAdvice covers the deletes among the missing records, which no snapshot repeats.
+const rebuildAdvice = " (to rebuild a copy of a table, empty it first, and run `odradek connect " +
+	"snapshot SOURCE TABLE` afterwards)"
+
 // hexTopicID finds the topic ID in offset metadata that has no stamp.
 var hexTopicID = regexp.MustCompile(`[0-9a-f]{32}`)
 
@@ -159,8 +163,7 @@ func (s *sinkSession) skipRemedy(topic string) string {
 		commands = fmt.Sprintf("run `odradek connect offsets skip CONNECTOR_FILE %s --run` and start "+
 			"the run again", topic)
 	}
-	return commands + " (to rebuild a copy of a table, empty it first, and run `odradek connect " +
-		"snapshot SOURCE TABLE` afterwards)"
+	return commands + rebuildAdvice
 }
 
 func haltTopic(name string, cause error) error {
