@@ -362,13 +362,16 @@ simtest:
 		-external-module -seeded-runtime
 	.ci/unskipped $(GO) test -timeout 20m ./cmd/seededtest -seeded-runtime
 
-# Tests the connectors against real servers with the race detector, and runs each fault of their kill
-# test once. Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
+# Tests the connectors against real servers with the race detector, compares copies of random
+# databases with their sources, and runs each fault of the kill test once.
+# Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
 # .ci/servers installs. Also runs a short `make tiered-kill`.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 $(RACE) -count 1 $(CONNECTORS_RACE)
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
+	ODRADEK_TEST_SERVERS=1 ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test -count 1 \
+		-parallel 4 ./connect/postgres/internal/copytest
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
 	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 $(CONNECTORS_OTHERS)
 	bin/odradek jepsen connect --time 1s --scale 2

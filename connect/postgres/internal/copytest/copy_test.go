@@ -1,0 +1,168 @@
+package copytest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"odradek/internal/testing/suite"
+	"odradek/internal/testing/testserver"
+)
+
+const (
+	seedsDefault = 16
+	steps        = 30
+)
+
+// run is the state of one seed. The source database is the model of the copy.
+type run struct {
+	*site
+	server *testserver.PostgresServer
+	random *rand.Rand
+	tables []*table
+
+	hasSink bool
+	// expired means that retention has removed change events.
+	expired bool
+	// remedied has the time at which each stop was last remedied.
+	remedied map[string]time.Time
+}
+
+func TestCopyEqualsSourceOrStops(t *testing.T) {
+	if os.Getenv("ODRADEK_BIN") == "" {
+		t.Skip("needs ODRADEK_BIN; run make connectors")
+	}
+	server := testserver.Postgres(t)
+	first, last := seeds(t)
+	for seed := first; seed <= last; seed++ {
+		t.Run(fmt.Sprint("ODRADEK_SEED=", seed), func(t *testing.T) {
+			t.Parallel()
+			r := &run{server: server, remedied: map[string]time.Time{}}
+			r.random = rand.New(rand.NewPCG(seed, 0))
+			r.site = startSite(t, server, seed, pick(r, 1, 3))
+			r.play()
+		})
+	}
+}
+
+func seeds(t *testing.T) (first, last uint64) {
+	text := os.Getenv("ODRADEK_SEED")
+	if text == "" {
+		return 1, seedsDefault
+	}
+	n, _ := fmt.Sscanf(text, "%d-%d", &first, &last)
+	if n == 1 {
+		last = first
+	}
+	if n == 0 || last < first {
+		t.Fatalf("invalid ODRADEK_SEED %q; set a seed such as 7 or a range such as 1-200", text)
+	}
+	return first, last
+}
+
+func (r *run) play() {
+	r.source.execute(r.addTable())
+	r.addSource()
+	sinkStep := pick(r, 0, 0, steps/2, steps-1)
+	for step := range steps {
+		if step == sinkStep {
+			r.addSink()
+		}
+		if r.random.IntN(4) == 0 {
+			r.disturb()
+		}
+		r.source.execute(r.transaction())
+		// A pause lets the connectors get ahead by varying amounts.
+		time.Sleep(pick(r, 0, 0, pollInterval, 3*pollInterval))
+	}
+	r.awaitEquality()
+
+	// Equality could be a coincidence of a connector that lags or has silently stalled.
+	for _, t := range r.tables {
+		r.source.execute(r.insert(t))
+	}
+	r.awaitEquality()
+}
+
+// addSource gives only the settings that locate the database. All seeds share the server, whose slots
+// need different names.
+func (r *run) addSource() {
+	r.create("source", fmt.Sprintf(`connector.class=postgres-source topic.prefix=shop
+		database.hostname=127.0.0.1 database.port=%d database.user=%s database.password=%s
+		database.dbname=%s slot.name=%[4]s`,
+		r.server.Port, r.server.User, r.server.Password, r.source.name))
+}
+
+// addSink gives only the settings that ask for a copy: one row for each key, in tables that the sink
+// creates.
+func (r *run) addSink() {
+	r.create("sink", `connector.class=postgres-sink topics.regex=shop[.].* insert.mode=upsert
+		primary.key.mode=record_key schema.evolution=basic connection.url=`+r.server.URL(r.copy.name))
+	r.hasSink = true
+}
+
+// transaction returns one to three random statements.
+func (r *run) transaction() string {
+	var statements []string
+	for range pick(r, 1, 1, 2, 3) {
+		if len(r.tables) < 4 && r.random.IntN(20) == 0 {
+			statements = append(statements, r.addTable())
+			continue
+		}
+		change := pick(r, r.insert, r.insert, r.insert, r.insert, r.update, r.update, r.update,
+			r.delete, r.delete, r.enlarge, r.enlarge, r.changeKey, r.addColumn, r.truncate)
+		statements = append(statements, change(pick(r, r.tables...)))
+	}
+	return strings.Join(statements, "; ")
+}
+
+// disturb does something to the connectors or their topics.
+func (r *run) disturb() {
+	connector := "source"
+	if r.hasSink {
+		connector = pick(r, "source", "sink")
+	}
+	switch n := r.random.IntN(20); {
+	case n < 4:
+		r.odradek("connect restart " + connector)
+	case n < 8:
+		r.odradek("connect " + pick(r, "stop", "pause") + " " + connector)
+	case n < 12:
+		r.expired = r.expire()
+	case n < 14:
+		r.Log("restart the worker")
+		suite.NoError(r, r.worker.Stop(syscall.SIGTERM, timeout))
+		r.startWorker()
+	case n < 15:
+		r.Log("kill the worker")
+		r.worker.Kill()
+		r.startWorker()
+	case r.hasSink:
+		r.awaitEquality()
+	}
+}
+
+// awaitEquality resumes the connectors, and follows the remedy of every stop until the copy equals
+// the source.
+func (r *run) awaitEquality() {
+	suite.NoError(r, r.api.Resume(r.Context(), "source"), r.api.Resume(r.Context(), "sink"))
+	deadline := time.Now().Add(timeout)
+	for {
+		err := r.remedyStops()
+		if err == nil {
+			err = r.compare()
+		}
+		if err == nil {
+			r.Log("the copy equals the source")
+			return
+		}
+		if time.Now().After(deadline) {
+			r.Fatalf("%v\nThe worker's log ends with:\n%s", err, r.worker.Log())
+		}
+		time.Sleep(2 * pollInterval)
+	}
+}
