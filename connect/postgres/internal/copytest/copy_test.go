@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,6 +20,9 @@ const (
 	steps        = 30
 )
 
+// falseAlarms are warnings about things that only a remedy does.
+var falseAlarms = regexp.MustCompile("WARN.*was dropped, replaced or truncated.*")
+
 // run is the state of one seed. The source database is the model of the copy.
 type run struct {
 	*site
@@ -28,6 +33,8 @@ type run struct {
 	hasSink bool
 	// expired means that retention has removed change events.
 	expired bool
+	// emptied means that a remedy has truncated a table of the copy.
+	emptied bool
 	// remedied has the time at which each stop was last remedied.
 	remedied map[string]time.Time
 }
@@ -86,6 +93,11 @@ func (r *run) play() {
 		r.source.execute(r.insert(t))
 	}
 	r.awaitEquality()
+
+	log := suite.Must(os.ReadFile(filepath.Join(r.dir, "connect.log")))
+	if alarm := falseAlarms.Find(log); alarm != nil && !r.emptied {
+		r.Errorf("the worker has logged a false alarm: %s", alarm)
+	}
 }
 
 // addSource gives only the settings that locate the database. All seeds share the server, whose slots

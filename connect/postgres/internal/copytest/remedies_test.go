@@ -64,6 +64,7 @@ func (r *run) remedy(part connectapi.Part) {
 		table = match[1]
 	}
 	if strings.Contains(part.Error, "empty it first") {
+		r.emptied = true
 		r.copy.execute(fmt.Sprintf("DO $$ BEGIN TRUNCATE shop_public_%s; "+
 			"EXCEPTION WHEN undefined_table THEN END $$", table))
 	}

@@ -33,9 +33,12 @@ const (
 	inspectFiles = `SELECT bool_and(relfilenode <> oid), bool_and(reltuples < 0),
 		bool_or(EXISTS (SELECT FROM pg_attribute a WHERE attrelid = c.oid AND a.xmin = c.xmin))
 		FROM ` + leaves
+	// ofPartition and lostTargets take a connector, a partition and a JSON array of table names.
+	ofPartition       = " WHERE (connector, topic, partition) = ($1, $2, $3) AND "
+	lostTargets       = "(SELECT jsonb_array_elements_text($4))"
 	inspectLostRoutes = `SELECT bool_or(history::json->>'Replica' = 'true'),
-		bool_or(history::json->>'Overtaken' = 'true')
-		FROM ` + routesTable + " WHERE (connector, target, topic, partition) = ($1, $2, $3, $4)"
+		bool_and(history::json->>'Overtaken' IS NOT NULL)
+		FROM ` + routesTable + ofPartition + "target IN " + lostTargets
 
 	// findChanges lists the routes whose table has changed. A lost table is "dormant" if it may have
 	// been retired on purpose: it is missing, and was renamed or is one of a partition's several.
@@ -75,14 +78,19 @@ func (s *offsetStore) audit(ctx context.Context, needed string) (result error) {
 	if err != nil {
 		return fmt.Errorf("compare %s with the tables: %w", routesTable, err)
 	}
+	// A rewind deletes all routes of its partition, so it must consider them together.
+	lost := map[*progress][]string{}
 	for _, r := range changes {
 		p := s.stored[r.partition()]
 		if p != nil && (r[3] == "lost" || r[3] == "dormant" && r[2] == needed) {
-			if err := s.rewind(ctx, p, r[2]); err != nil {
-				return err
-			}
-			result = errRewound
+			lost[p] = append(lost[p], r[2])
 		}
+	}
+	for p, targets := range lost {
+		if err := s.rewind(ctx, p, targets); err != nil {
+			return err
+		}
+		result = errRewound
 	}
 	return result
 }
@@ -158,15 +166,16 @@ func (s *offsetStore) wasTruncated(ctx context.Context, target, name string, rea
 	return !kept, err
 }
 
-// rewind arranges the replay of a partition whose table has lost its rows. After an error, the
+// rewind arranges the replay of a partition whose tables have lost their rows. After an error, the
 // session must be closed.
-func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) error {
-	loss := "the table " + target + " was dropped, replaced or truncated (if that is routine, " +
+func (s *offsetStore) rewind(ctx context.Context, p *progress, targets []string) error {
+	loss := "the table " + targets[0] + " was dropped, replaced or truncated (if that is routine, " +
 		"set table.loss.detection.enabled=false)"
 	if s.mode != upsertRow {
 		return s.halt(p.TopicPartition, fmt.Errorf("%s, and only upserts are replayed", loss))
 	}
-	routes, err := s.query(ctx, inspectLostRoutes, s.task.Connector, target, p.Topic, p.Partition)
+	selection := []any{s.task.Connector, p.Topic, p.Partition, toJSON(targets)}
+	routes, err := s.query(ctx, inspectLostRoutes, selection...)
 	if err != nil {
 		return err
 	}
@@ -191,9 +200,8 @@ func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) er
 		return err
 	}
 	// The frontiers of other tables remain; see frontier.covers.
-	if err := s.run(ctx, "DELETE FROM "+routesTable+
-		" WHERE (connector, topic, partition) = ($1, $2, $3) AND (target <> '' OR origin = $4)",
-		s.task.Connector, p.Topic, p.Partition, target); err != nil {
+	if err := s.run(ctx, "DELETE FROM "+routesTable+ofPartition+
+		"(target <> '' OR origin IN "+lostTargets+")", selection...); err != nil {
 		return err
 	}
 	if partial && captured && !overtaken {

@@ -143,7 +143,7 @@ func TestLostTableIsRebuiltFromTheRemainingRecords(t *testing.T) {
 func TestOvertakenTruncateNeedsNoOldRecords(t *testing.T) {
 	s := newDatabase(t, simpleTable).open(replicate)
 	ahead := s.sibling(1)
-	ahead.write(timed("c", 1), timed("c", 3))
+	ahead.write(timed("c", 1), timed("c", 3), flat(1, "")) // the tombstone has a route of its own
 	*s.logStart = 1
 	s.write(timed("t", 2))
 	ahead = ahead.expectRestartAt(1)
