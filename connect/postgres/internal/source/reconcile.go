@@ -142,7 +142,7 @@ func (s *source) resolve(t *table, f finding, streamed bool) {
 		// The rows of a table that has just been created are changes, which no_data must not lose.
 		wanted = wanted || allowed && t.current.Original
 		t.Late = t.current.Original || s.isOutbox(t)
-		job.Truncate = f.Kind == tableReplaced && wanted && !s.events.Skipped.Truncate
+		job.Truncate = f.Kind == tableReplaced && wanted && s.canRefill(t)
 		if f.Kind == tableReplaced && !job.Truncate {
 			s.reportLostDeletes(t, job.Reason+"; rows that only the old one had get no event")
 		}
@@ -178,12 +178,16 @@ func (s *source) clearsCopies(t *table, hasSnapshot bool, cause string) bool {
 	if s.events.Skipped.Delete || s.isOutbox(t) {
 		return false // its consumers keep deleted rows anyway
 	}
-	complete := hasSnapshot && !s.newScan(t, &snapshotJob{}).partial
-	if complete && !s.events.Skipped.Truncate && !s.task.Reroutes && !t.current.Partitioned {
+	if hasSnapshot && s.canRefill(t) && !t.current.Partitioned {
 		return true
 	}
 	s.reportLostDeletes(t, cause+"; rows deleted in the meantime get no event")
 	return false
+}
+
+// canRefill reports whether a truncate event can be sent, and a snapshot restores what it removes.
+func (s *source) canRefill(t *table) bool {
+	return !s.events.Skipped.Truncate && !s.task.Reroutes && !s.newScan(t, &snapshotJob{}).partial
 }
 
 // sparesOutbox reports whether a finding gets no snapshot because that would repeat messages.

@@ -45,6 +45,15 @@ func TestNoTruncateWhereTheSnapshotCouldNotRestoreACopy(t *testing.T) {
 	}
 }
 
+func TestReplacedTableDoesNotEmptyARoutedTopic(t *testing.T) {
+	h := started(t, threeItems+publishItems)
+	h.source.task.Reroutes = true
+	h.sql("DROP TABLE items;" + threeItems + "ALTER PUBLICATION dbz_publication ADD TABLE items")
+	h.survey()
+	h.expect(threeReads...)
+	h.equal(strings.Count(h.log.String(), "data was lost"), 1)
+}
+
 func TestTruncateWaitsUntilTheTableCanBeRead(t *testing.T) {
 	h := started(t, threeItems+publishItems)
 	h.sql(missDeletes)
