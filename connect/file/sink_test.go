@@ -323,6 +323,8 @@ func (f *fixture) Witness(_ connect.TopicPartition, next int64) string { return 
 
 func (f *fixture) GapEnd(connect.TopicPartition) int64 { return 0 }
 
+func (f *fixture) LogStart(connect.TopicPartition) (int64, error) { return 0, nil }
+
 func (f *fixture) GroupMetadata(connect.TopicPartition) string { return f.group.Metadata + "\n\t" }
 
 func TestJournalHasTheEvidenceOfAnUncommittedAppend(t *testing.T) {
