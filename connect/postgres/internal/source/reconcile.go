@@ -149,7 +149,11 @@ func (s *source) resolve(t *table, f finding, streamed bool) {
 		if returns {
 			job.Truncate = s.clearsCopies(t, wanted, "the table is captured again")
 		}
-		if t.Unsent = false; streamed && !job.Truncate {
+		t.Unsent = false
+		if streamed && !job.Truncate {
+			if t.current.LastDefaulted() > 0 { // the column can be younger than the last event
+				s.resolve(t, finding{Kind: tableExtended}, streamed)
+			}
 			return
 		}
 		t.Unsent = wanted

@@ -106,3 +106,12 @@ func TestDroppedPartitionIsALossForItsRoot(t *testing.T) {
 	h.expect()
 	h.contains(h.log, "a partition was dropped or detached")
 }
+
+func TestDefaultOfANewTableIsAnnounced(t *testing.T) {
+	h := started(t, createItems)
+	h.close()
+	h.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
+	h.sql("ALTER TABLE t ADD n int DEFAULT 7")
+	h.open()
+	h.expectQuiet("t c {id:1}", "t c {id:2}", "t r {id:1,n:7}")
+}
