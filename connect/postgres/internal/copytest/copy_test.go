@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
@@ -83,7 +84,7 @@ func (r *run) play() {
 			r.disturb()
 		}
 		r.source.execute(r.transaction())
-		// A pause lets the connectors get ahead by varying amounts.
+		//tidy:allow sleeping-test it only varies the connectors' lag, and no result depends on it
 		time.Sleep(pick(r, 0, 0, pollInterval, 3*pollInterval))
 	}
 	r.awaitEquality()
@@ -100,8 +101,8 @@ func (r *run) play() {
 	}
 }
 
-// addSource gives only the settings that locate the database. All seeds share the server, whose slots
-// need different names.
+// addSource gives only the settings that locate the database. All seeds share the server, whose
+// slots need different names.
 func (r *run) addSource() {
 	r.create("source", fmt.Sprintf(`connector.class=postgres-source topic.prefix=shop
 		database.hostname=127.0.0.1 database.port=%d database.user=%s database.password=%s
@@ -109,8 +110,8 @@ func (r *run) addSource() {
 		r.server.Port, r.server.User, r.server.Password, r.source.name))
 }
 
-// addSink gives only the settings that ask for a copy: one row for each key, in tables that the sink
-// creates.
+// addSink gives only the settings that ask for a copy: one row for each key, in tables that the
+// sink creates.
 func (r *run) addSink() {
 	r.create("sink", `connector.class=postgres-sink topics.regex=shop[.].* insert.mode=upsert
 		primary.key.mode=record_key schema.evolution=basic connection.url=`+r.server.URL(r.copy.name))
@@ -162,19 +163,14 @@ func (r *run) disturb() {
 // the source.
 func (r *run) awaitEquality() {
 	suite.NoError(r, r.api.Resume(r.Context(), "source"), r.api.Resume(r.Context(), "sink"))
-	deadline := time.Now().Add(timeout)
-	for {
-		err := r.remedyStops()
-		if err == nil {
-			err = r.compare()
+	err := wait.For(r.Context(), 2*pollInterval, timeout, func() error {
+		if err := r.remedyStops(); err != nil {
+			return err
 		}
-		if err == nil {
-			r.Log("the copy equals the source")
-			return
-		}
-		if time.Now().After(deadline) {
-			r.Fatalf("%v\nThe worker's log ends with:\n%s", err, r.worker.Log())
-		}
-		time.Sleep(2 * pollInterval)
+		return r.compare()
+	})
+	if err != nil {
+		r.Fatalf("%v\nThe worker's log ends with:\n%s", err, r.worker.Log())
 	}
+	r.Log("the copy equals the source")
 }

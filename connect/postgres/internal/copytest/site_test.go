@@ -2,6 +2,7 @@ package copytest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/client/connectapi"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
@@ -109,18 +111,29 @@ func (s *site) create(name, settings string) {
 	suite.NoError(s, s.api.Create(s.Context(), request))
 }
 
-// expire stands for a week that passes. It shortens the brokers' default retention for a moment, and
-// reports whether the topics of the tables have lost records so far.
-func (s *site) expire() (expired bool) {
+// expire stands for a week that passes. It shortens the brokers' default retention for a moment,
+// and reports whether the topics of the tables have lost records so far.
+func (s *site) expire() bool {
+	before := s.expiredRecords()
 	s.odradek("configs alter brokers log.retention.ms=1 --force --yes")
-	time.Sleep(5 * pollInterval)
+	// The topics may be empty, or an open transaction may keep their records.
+	_ = wait.For(s.Context(), pollInterval, time.Second, func() error {
+		if s.expiredRecords() == before {
+			return errors.New("no record has expired")
+		}
+		return nil
+	})
 	s.odradek("configs alter brokers --unset log.retention.ms --yes")
+	return s.expiredRecords() > 0
+}
+
+func (s *site) expiredRecords() (count int64) {
 	suite.Must(s.admin.ListStartOffsets(s.Context())).Each(func(start kadm.ListedOffset) {
-		if strings.HasPrefix(start.Topic, "shop.") && start.Offset > 0 {
-			expired = true
+		if strings.HasPrefix(start.Topic, "shop.") {
+			count += max(start.Offset, 0)
 		}
 	})
-	return expired
+	return count
 }
 
 type database struct {
