@@ -221,3 +221,19 @@ func TestDeliberateChangesAreNoExpiry(t *testing.T) {
 	}
 	awaitActive()
 }
+
+// A sink that checks where its topic starts, as PostgreSQL's does, would miss this deletion.
+func TestDeletionWhileANewSinkResumesHaltsIt(t *testing.T) {
+	f := newTaskFixture(t, nodetest.Topic("in", 1))
+	f.produce("in", 0, "0", "1")
+	plugin, flushed := hookSink{resume: func(*connect.SinkOffset) { f.deleteRecords(0, 1) }}.plugin()
+	wait, stop := f.start(plugin, "topics=in")
+	go func() {
+		select {
+		case <-flushed: // it has jumped
+			_ = stop()
+		case <-f.ctx.Done():
+		}
+	}()
+	f.halts(wait(), "in-0: offsets 0 to 0 were deleted")
+}

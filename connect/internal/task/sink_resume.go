@@ -32,6 +32,11 @@ func (s *sinkSession) resume() error {
 	if err != nil {
 		return err
 	}
+	// Records that are deleted while the sink resumes must not be skipped, so this comes first.
+	starts, err := s.gateway.ListOffsets(gateway.LogStartOffset, s.partitions)
+	if err != nil {
+		return err
+	}
 	chosen := slices.Clone(s.positions)
 	err = s.call("resuming the sink",
 		func(ctx context.Context) error { return s.writer.resume(ctx, chosen) })
@@ -47,7 +52,7 @@ func (s *sinkSession) resume() error {
 		err = s.checkHistory(chosen)
 	}
 	if err == nil {
-		err = s.seek(chosen)
+		err = s.seek(chosen, starts)
 	}
 	if err == nil {
 		err = s.commitPositions(checked)
@@ -199,31 +204,18 @@ func (s *sinkSession) fetchPositions() (err error) {
 }
 
 // seek moves from the group's offsets to those that the sink has chosen.
-func (s *sinkSession) seek(chosen []connect.SinkOffset) (err error) {
-	var unchecked []gateway.TopicPartition
-	for _, o := range chosen {
-		p := gateway.TopicPartition(o.TopicPartition)
-		if group := s.positions[s.index[p]].Offset; group < 0 || o.Offset < group {
-			unchecked = append(unchecked, p)
-		}
-	}
-	var starts []int64
-	if len(unchecked) > 0 {
-		if starts, err = s.gateway.ListOffsets(gateway.LogStartOffset, unchecked); err != nil {
-			return err
-		}
-	}
+// starts has the log start offset of each position.
+func (s *sinkSession) seek(chosen []connect.SinkOffset, starts []int64) (err error) {
 	for _, o := range chosen {
 		p := gateway.TopicPartition(o.TopicPartition)
 		i := s.index[p]
 		if o.Offset > s.positions[i].Offset {
 			s.delivered[i] = o.Offset
 		}
-		if len(unchecked) > 0 && unchecked[0] == p {
-			if o.Offset, err = s.checkStart(i, o.Offset, starts[0]); err != nil {
+		if group := s.positions[i].Offset; group < 0 || o.Offset < group {
+			if o.Offset, err = s.checkStart(i, o.Offset, starts[i]); err != nil {
 				return err
 			}
-			unchecked, starts = unchecked[1:], starts[1:]
 		}
 		s.positions[i] = o
 		s.read(p)
