@@ -130,7 +130,8 @@ const (
 	fromChosen      = `{"offset":N}}]} to copy the source records after offset N; -1 copies all again`
 	pastBatch       = `{"offset":%d}}]} to skip the batch`
 	afterTombstones = `{"offset":-1}}]} to copy all again; do so for each partition of the topic, ` +
-		`and delete topic %s in the target before you restart. To accept that the target keeps ` +
+		`and delete topic %s in the target before you restart. If that copy can take longer than ` +
+		`the source topic's delete.retention.ms, raise it first. To accept that the target keeps ` +
 		`deleted keys, set only this partition, to {"offset":%d}`
 )
 

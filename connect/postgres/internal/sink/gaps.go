@@ -202,7 +202,8 @@ func (s *offsetStore) reportGaps(ctx context.Context, failures map[string]error)
 		if !g.matters(p.Topic, r[4] != "", o) {
 			continue
 		}
-		cause := "its copy lacks rows whose change events were deleted or incomplete; run "
+		cause := "its copy lacks rows whose change events were deleted or incomplete; if it has rows " +
+			"from before a reset or from another sink, truncate it, because a snapshot deletes none; run "
 		if g.Stale {
 			cause = "the topic was recreated, so its copy may have deleted rows or lack others; run `" +
 				"TRUNCATE " + cmp.Or(table, "TABLE") + "` and then "
