@@ -208,8 +208,9 @@ func (s *offsetStore) rewind(ctx context.Context, p *progress, targets []string)
 		return err
 	}
 	// The frontiers of other tables remain; see frontier.covers.
-	if err := s.run(ctx, "DELETE FROM "+routesTable+ofPartition+
-		"(target <> '' OR origin IN "+lostTargets+")", selection...); err != nil {
+	retire := retireRoutes(ofPartition+"(target <> '' OR origin IN "+lostTargets+")",
+		"'Fields', 'Endings', 'Relation'")
+	if err := s.run(ctx, retire, selection...); err != nil {
 		return err
 	}
 	if partial && captured && !intact {

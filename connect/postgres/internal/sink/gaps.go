@@ -30,7 +30,8 @@ const (
 				max(origin) FILTER (WHERE target <> '') AS origin,
 				max((history::json->>'Whole')::bigint) FILTER (WHERE target = '') AS whole,
 				max((history::json->'Truncated'->>0)::bigint) FILTER (WHERE target = '') AS truncated
-			FROM ` + routesTable + ` WHERE connector = $1 AND origin <> 'gap' GROUP BY 1, 2)
+			FROM ` + routesTable + ` WHERE connector = $1 AND origin <> 'gap' AND partition >= 0
+			GROUP BY 1, 2)
 		SELECT topic, partition, history, name, t.origin
 		FROM ` + routesTable + ` g LEFT JOIN tables t USING (topic)
 		WHERE (connector, target, g.origin) = ($1, '', 'gap')

@@ -43,10 +43,20 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 		return nil
 	}
 	peers, err := w.routesTo(ctx, t)
+	if err != nil {
+		return err
+	}
+	former, err := w.formerHistories(ctx, r)
+	if err != nil {
+		return err
+	}
 	m := migrations{definition: t.definition,
 		renamed: map[string]string{}, added: map[string]addition{}}
 	peers = slices.DeleteFunc(peers,
 		func(peer *route) bool { return peer.Topic != r.Topic || peer.origin != r.origin })
+	for _, h := range former {
+		peers = append(peers, &route{history: h})
+	}
 	for _, peer := range peers {
 		for _, e := range peer.history.Endings {
 			if c := w.namedColumn(t, e.Field); !peer.replaced && peer.history.Relation == t.relation &&
@@ -62,7 +72,8 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 	var dropped []string
 	for _, peer := range peers {
 		for field, past := range peer.history.Fields {
-			if past.Initial.Known && !past.Renamed && !m.ended.has(field, past.Column) {
+			latest := !m.added[field].Known || past.Initial.Seen > m.added[field].Seen
+			if past.Initial.Known && latest && !past.Renamed && !m.ended.has(field, past.Column) {
 				m.added[field] = past.Initial
 			}
 			if past.Dropped {
@@ -77,7 +88,7 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 		delete(m.renamed, field)
 	}
 	r.migrations = m
-	return err
+	return nil
 }
 
 // renamedColumn returns the column that had a field's name, unless another field has its new one.

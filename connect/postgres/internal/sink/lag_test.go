@@ -1,11 +1,15 @@
 package sink
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
+	"odradek/connect"
 	"odradek/connect/internal/exact"
+	"odradek/connect/internal/extension"
+	"odradek/internal/testing/suite"
 )
 
 const unwrapping = replicate + "schema.evolution=basic value.converter.schemas.enable=true"
@@ -43,6 +47,57 @@ func TestLateRowsGetTheValueOfAnAddedColumn(t *testing.T) {
 	d.rows("INSERT INTO p VALUES (1)")
 	ahead.settle()
 	d.expect("SELECT added FROM t ORDER BY id", "[50] [50] [3] [50] [5] [NULL] [NULL]")
+}
+
+func TestReplayedRowsGetTheValueOfAnAddedColumn(t *testing.T) {
+	for name, rewind := range map[string]func(*runningSink){
+		"after a loss": func(s *runningSink) {
+			if err := s.checkpoint(); !errors.Is(err, extension.ErrRewound) {
+				s.Fatal(err)
+			}
+		},
+		"from an altered offset": func(s *runningSink) {
+			s.group.Offset = 0
+			suite.NoError(s, alterOffsets(s.Context(), s.sink.task, []connect.SinkOffset{s.group}))
+		},
+		"after a reset": func(s *runningSink) {
+			s.group.Offset = 0
+			s.group.Metadata = ""
+			suite.NoError(s, alterOffsets(s.Context(), s.sink.task, nil))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDatabase(t, "")
+			s := d.open(unwrapping)
+			rows := []message{sourceRow(1, "a"), sourceRow(2, "a", "added")}
+			s.write(rows...)
+			// The second replay begins before the first has reached the column.
+			for _, count := range []int{1, 2} {
+				d.rows("TRUNCATE t")
+				rewind(s)
+				s = s.expectRestartAt(0)
+				s.write(rows[:count]...)
+			}
+			d.expect("SELECT added FROM t ORDER BY id", "[50] [2]")
+			s.expectStatus("")
+		})
+	}
+}
+
+func TestReplayedRowsFollowARenamedColumn(t *testing.T) {
+	d := newDatabase(t, "")
+	s := d.open(unwrapping)
+	rows := []message{sourceRow(1, "a"), sourceRow(2, "b")}
+	s.write(rows[0])
+	d.followAdvice(s.try(rows[1]))
+	s = s.expectRestartAt(1)
+	s.write(rows[1])
+	d.rows("TRUNCATE t")
+	if err := s.checkpoint(); !errors.Is(err, extension.ErrRewound) {
+		t.Fatal(err)
+	}
+	s.expectRestartAt(0).write(rows...)
+	d.expect("SELECT * FROM t ORDER BY id", "[1 1] [2 2]")
 }
 
 func TestLateRowsFollowARenamedColumn(t *testing.T) {

@@ -172,9 +172,13 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 	if err := s.setUp(ctx); err != nil {
 		return err
 	}
+	// Without its relation, a former history only supplies the initial values of added columns.
+	const kept = "'Fields'"
 	var batch pgconn.Batch // one transaction
 	if offsets == nil {
-		for _, table := range []string{offsetsTable, routesTable, waitingTable, lastRecordsTable} {
+		batch.ExecParams(retireRoutes(" WHERE connector = $1 AND (partition >= 0 OR topic = '')", kept),
+			texts(task.Connector), nil, nil, nil)
+		for _, table := range []string{offsetsTable, waitingTable, lastRecordsTable} {
 			batch.ExecParams("DELETE FROM "+table+" WHERE connector = $1",
 				texts(task.Connector), nil, nil, nil)
 		}
@@ -182,8 +186,8 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 	for _, offset := range offsets {
 		row := texts(s.offsetRow(offset)...)
 		batch.ExecParams(setOffset, row, nil, nil, nil)
-		batch.ExecParams("DELETE FROM "+routesTable+" WHERE (connector, topic) = ($1, $2) "+
-			"AND (partition = $3 OR topic_id <> $4)", row[:4], nil, nil, nil)
+		batch.ExecParams(retireRoutes(" WHERE (connector, topic) = ($1, $2) "+
+			"AND (partition = $3 OR topic_id <> $4)", kept), row[:4], nil, nil, nil)
 		batch.ExecParams("DELETE FROM "+lastRecordsTable+" WHERE (connector, topic) = ($1, $2) "+
 			"AND (partition = $3 OR partition = -1 - $3)", row[:3], nil, nil, nil)
 		batch.ExecParams("DELETE FROM "+waitingTable+" WHERE connector = $1 AND "+
