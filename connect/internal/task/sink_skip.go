@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/exact"
 	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
@@ -19,12 +20,8 @@ import (
 // The connector's active topics distinguish the two. A topic becomes active only once all its
 // partitions have offsets (see adoptTopics), and a reset of the offsets empties the list.
 
-var (
-	// hexTopicID finds the topic ID in offset metadata that has no stamp.
-	hexTopicID = regexp.MustCompile(`[0-9a-f]{32}`)
-	// tableTopic matches a source's default topic name, PREFIX.SCHEMA.TABLE.
-	tableTopic = regexp.MustCompile(`^(.+)\.([^.]+\.[^.]+)$`)
-)
+// hexTopicID finds the topic ID in offset metadata that has no stamp.
+var hexTopicID = regexp.MustCompile(`[0-9a-f]{32}`)
 
 // resetPolicy returns the value of resetSetting, or "".
 func (s *sinkSession) resetPolicy() string { return s.Spec.Common.String(resetSetting) }
@@ -112,8 +109,8 @@ func (s *sinkSession) skipRemedy(topic string) string {
 // rebuildAdvice covers the deletes among the missing records, which no snapshot repeats.
 func rebuildAdvice(topic string) string {
 	arguments := "SOURCE TABLE"
-	if tableTopic.MatchString(topic) {
-		arguments = tableTopic.ReplaceAllString(topic, "$1 $2") // a source responds to its prefix
+	if exact.TableTopic.MatchString(topic) {
+		arguments = exact.TableTopic.ReplaceAllString(topic, "$1 $2") // a source responds to its prefix
 	}
 	return " (to rebuild a copy of a table, empty it first, and run `odradek connect snapshot " +
 		arguments + "` afterwards)"

@@ -29,14 +29,18 @@ const (
 			SELECT topic, coalesce(nullif(target, ''), origin) AS name,
 				max(origin) FILTER (WHERE target <> '') AS origin,
 				max((history::json->>'Whole')::bigint) FILTER (WHERE target = '') AS whole,
+				max((history::json->>'Announced')::bigint) FILTER (WHERE target = '') AS announced,
 				max((history::json->'Truncated'->>0)::bigint) FILTER (WHERE target = '') AS truncated
 			FROM ` + routesTable + ` WHERE connector = $1 AND origin <> 'gap' AND partition >= 0
 			GROUP BY 1, 2)
 		SELECT topic, partition, history, name, t.origin
 		FROM ` + routesTable + ` g LEFT JOIN tables t USING (topic)
 		WHERE (connector, target, g.origin) = ($1, '', 'gap')
-			AND (history::json->>'Before')::bigint > coalesce(
-				CASE history::json->>'Stale' WHEN 'true' THEN truncated ELSE whole END, 0)
+			AND (history::json->>'Before')::bigint > coalesce(CASE
+				WHEN history::json->>'Stale' = 'true' THEN truncated
+				WHEN history::json->>'Reset' = 'true' THEN announced
+				ELSE whole END, 0)
+			AND ((history::json->>'ResetAt')::bigint <= nullif(truncated, 0)) IS NOT TRUE
 		ORDER BY history::json->>'Stale', partition`
 	// frontierAge takes a connector, a partition and a table. A very old row has a negative age.
 	frontierAge = "coalesce((SELECT abs(age(xmin)::bigint) FROM " + routesTable + ofPartition +
@@ -56,6 +60,8 @@ type gap struct {
 	Stale bool
 	// Reset means that the source has changed to a new slot, and so has no events for some deletes.
 	Reset bool `json:",omitempty"`
+	// ResetAt is the time of the first event from that slot. Any later truncate closes the gap.
+	ResetAt int64 `json:",omitempty"`
 	// Prefix is the source's topic.prefix, if it is known.
 	Prefix string `json:",omitempty"`
 }
@@ -68,7 +74,7 @@ func (g gap) matters(topic string, routed bool, o origin) bool {
 		return g.Captured || o.Table != ""
 	}
 	silent := time.Since(time.UnixMilli(g.Before)) > firstRecordTimeout
-	return g.Captured || (silent && defaultTopicName.MatchString(topic))
+	return g.Captured || (silent && exact.TableTopic.MatchString(topic))
 }
 
 // copies reports whether each record replaces the row of its key.
@@ -140,6 +146,9 @@ func (w *writer) followGap(ctx context.Context, r *route, record *connect.SinkRe
 		}
 		f := all.of(r.Partition)
 		f.Whole = now
+		if findHeader(record, exact.Snapshot) != nil {
+			f.Announced = now
+		}
 		f.changed = true
 	}
 	if r.gapDated || !c.fromTable(record) {
@@ -176,10 +185,10 @@ func (w *writer) noteReset(ctx context.Context, r *route, record *connect.SinkRe
 	if filled, err := w.hasEarlierRows(ctx, r, len(all) > 1); !filled {
 		return err
 	}
+	g := gap{Captured: true, Reset: true, ResetAt: w.eventTime(record)[0], Prefix: c.prefix(record)}
 	// A snapshot that is already in the topic has not followed the remedy.
-	before := max(time.Now().UnixMilli(), w.eventTime(record)[0]+1)
-	return w.saveGap(ctx, w.stored[r.TopicPartition],
-		gap{Before: before, Captured: true, Reset: true, Prefix: c.prefix(record)})
+	g.Before = max(time.Now().UnixMilli(), g.ResetAt+1)
+	return w.saveGap(ctx, w.stored[r.TopicPartition], g)
 }
 
 // hasEarlierRows reports whether a table has rows from before the current change. Other partitions
@@ -271,16 +280,13 @@ func (g gap) advice(table string) string {
 		"from before a reset or from another sink, truncate it, because a snapshot deletes none; run"
 }
 
-var (
-	defaultTopicName = regexp.MustCompile(`^(.+)\.([^.]+\.[^.]+)$`)
-	shellWord        = regexp.MustCompile(`^[\w.-]+$`)
-)
+var shellWord = regexp.MustCompile(`^[\w.-]+$`)
 
 // snapshotCommand returns the command that has a source send a table again. Events do not name
 // their connector, but it also responds to its topic.prefix.
 func snapshotCommand(prefix string, o origin, topic string) string {
 	words := []string{"SOURCE", "SCHEMA.TABLE"}
-	if parts := defaultTopicName.FindStringSubmatch(topic); parts != nil {
+	if parts := exact.TableTopic.FindStringSubmatch(topic); parts != nil {
 		words = parts[1:]
 	}
 	words[0] = cmp.Or(prefix, words[0])

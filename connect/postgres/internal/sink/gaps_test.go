@@ -229,6 +229,17 @@ func TestNewSlotFailsACopyUntilItIsSentAgain(t *testing.T) {
 	s.expectStatus("")
 }
 
+func TestNewSlotIsClosedByATruncateButNotByARepeatedSnapshot(t *testing.T) {
+	s := newDatabase(t, "CREATE TABLE t (id bigint PRIMARY KEY)").open(replicate)
+	s.write(firstOfSlot(timed("r", 1)), firstOfSlot(timed("r", 2)))
+	repeated := timed("r", int(time.Now().UnixMilli())+1)
+	repeated.value = strings.Replace(repeated.value, `"source":{`, `"source":{"snapshot":"first",`, 1)
+	s.write(repeated)
+	s.expectStatus("started over")
+	s.write(timed("t", 3))
+	s.expectStatus("")
+}
+
 func TestNewSlotThatAnotherPartitionHasOvertaken(t *testing.T) {
 	for between, want := range map[string]string{"DELETE FROM t": "", "SELECT": "started over"} {
 		s := newDatabase(t, simpleTable).open(replicate)

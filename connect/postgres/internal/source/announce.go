@@ -11,9 +11,10 @@ import (
 // has been run. Debezium's format shows neither end of an incremental snapshot.
 
 // announce marks the batch's record with the index first, if there is one, as the job's first.
-func (s *source) announce(job *snapshotJob, first int) {
+// It leaves a fresh table to announceSlot, because a sink reads only one of the headers.
+func (s *source) announce(t *table, job *snapshotJob, first int) {
 	whole := job.Condition == "" && job.Partition == 0
-	if job.Requested && whole && first < len(s.batch.Records) {
+	if job.Requested && whole && !t.Fresh && first < len(s.batch.Records) {
 		s.markSnapshot(first, "")
 	}
 }

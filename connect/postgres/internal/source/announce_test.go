@@ -45,6 +45,10 @@ func TestFirstRecordFromANewSlotNamesItsTable(t *testing.T) {
 		return tables
 	}
 	h.open()
+	h.equal(len(h.next()), 0)
+	h.poll() // the first batch with rows is not committed
+	h.close()
+	h.open()
 	h.equal(announced(), []string{"public.t"})
 	h.close()
 	h.open("snapshot.mode=always")

@@ -200,7 +200,7 @@ func (s *source) sendChunk(t *table) (err error) {
 		}
 	}
 	if err == nil && run.Rows == 0 {
-		s.announce(run.snapshotJob, start)
+		s.announce(t, run.snapshotJob, start)
 	}
 	if s.attribute(t, t.OID, start); err != nil {
 		return s.failJob(t, s.partialReadError(t, err), afterPartialRead)

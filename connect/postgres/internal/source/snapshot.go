@@ -89,7 +89,7 @@ func (s *source) readSnapshot(ctx context.Context) error {
 			}
 		}
 		if scan.sent == 1 {
-			s.announce(scan.job, start)
+			s.announce(scan.table, scan.job, start)
 		}
 		s.attribute(scan.table, scan.OID, start)
 		snap.previous = index

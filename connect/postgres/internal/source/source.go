@@ -98,6 +98,9 @@ func (s *source) fill(ctx context.Context) error {
 		wait.Sleep(ctx, idleTimeout)
 		return nil
 	}
+	if s.batches == 0 && s.position.snapshot {
+		return nil // store which tables are Fresh before a row can make the first batch fail
+	}
 	if time.Now().After(s.nextSurvey) {
 		if err := s.survey(ctx); err != nil {
 			return err
