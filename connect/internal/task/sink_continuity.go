@@ -57,7 +57,7 @@ type continuity struct {
 	gapEnd int64 // see extension.WorkerEvidence
 
 	freshness freshness
-	goal      goal
+	goal      gateway.Goal
 
 	phase    phase
 	offset   int64 // of the reader

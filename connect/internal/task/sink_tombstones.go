@@ -32,13 +32,6 @@ func upToDateAt(t time.Time) freshness { return freshness{freshnessMagic, t.Unix
 
 func loadingSince(t time.Time) freshness { return freshness{freshnessMagic, t.UnixMilli(), true} }
 
-// goal is an end offset that a log had at or after a time. A target that gets there is up to date
-// as of that time, even if it never reaches the current end.
-type goal struct {
-	end int64
-	at  time.Time
-}
-
 // cutFreshness removes a freshness from the end of metadata, if it has one.
 func cutFreshness(metadata string) (f freshness, before string) {
 	before, raw := cutDigits(metadata, binary.Size(f))
@@ -60,9 +53,7 @@ func (s *sinkSession) rewoundFreshness(o connect.SinkOffset) freshness {
 func (s *sinkSession) checkTombstones(b *gateway.Batch) (err error) {
 	p := b.TopicPartition
 	c, position := s.continuities[p], s.position(p)
-	if c.goal.at.IsZero() {
-		c.goal = goal{b.LastStableOffset, b.RequestedAt}
-	}
+	c.goal.Offer(b.LastStableOffset, b.RequestedAt, position)
 	if b.GapEnd <= position {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"math"
+	"time"
 
 	"odradek/connect"
 	"odradek/internal/client/gateway"
@@ -154,9 +155,8 @@ func (s *sinkSession) withWitnesses(offsets []gateway.Offset) (witnessed []gatew
 		c := s.continuities[o.TopicPartition]
 		if c != nil {
 			c.committed = c.witness
-			if !c.goal.at.IsZero() && o.Offset >= c.goal.end {
-				c.freshness = upToDateAt(c.goal.at)
-				c.goal = goal{}
+			if millis, reached := c.goal.Reach(o.Offset); reached {
+				c.freshness = upToDateAt(time.UnixMilli(millis))
 			}
 			if metadata, ok := c.insert(c.freshness, s.group.ancestries[o.Topic].ID, o); ok {
 				o.Metadata = metadata

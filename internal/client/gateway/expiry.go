@@ -3,6 +3,7 @@ package gateway
 import (
 	"encoding/binary"
 	"math"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,6 +17,29 @@ const (
 	// It meets the gaps of all earlier compactions, so a retention of seconds would always stop it.
 	FirstLoadMillis = 10 * 60 * 1000
 )
+
+// Goal is an end offset that a log had at or after a time. A reader that gets there is up to date
+// as of that time, even if it never reaches the current end. The zero value is no goal.
+type Goal struct {
+	end, millis int64
+	pending     bool
+}
+
+// Offer sets the goal. A pending one yields only to one that the reader's position has reached.
+func (g *Goal) Offer(end int64, at time.Time, position int64) {
+	if !g.pending || position >= end {
+		*g = Goal{end, at.UnixMilli(), true}
+	}
+}
+
+// Reach ends the goal and returns its time, if position has reached it.
+func (g *Goal) Reach(position int64) (millis int64, reached bool) {
+	if !g.pending || position < g.end {
+		return 0, false
+	}
+	g.pending = false
+	return g.millis, true
+}
 
 // ExpiredEndRequest returns the request behind Admin.ExpiredEnd, for the partition's leader.
 func ExpiredEndRequest(topic string, partition int32) *kmsg.OffsetForLeaderEpochRequest {

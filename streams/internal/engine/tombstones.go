@@ -6,7 +6,6 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
-	"odradek/streams/internal/replica"
 )
 
 // A table keeps a deleted row forever if compaction removes the tombstone from its input before the
@@ -20,7 +19,7 @@ const renewalsPerRetention = 24
 // tableInput tracks when a task was last up to date with an input that fills a table.
 type tableInput struct {
 	caughtUpMillis int64
-	goal           replica.Goal
+	goal           gateway.Goal
 }
 
 // advance reports whether position has reached the goal.

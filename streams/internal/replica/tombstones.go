@@ -2,7 +2,6 @@ package replica
 
 import (
 	"slices"
-	"time"
 
 	"odradek/internal/client/gateway"
 )
@@ -31,33 +30,10 @@ type tombstones struct {
 	// doubtEnd is 0, or the end of the skipped offsets that may have held such a tombstone.
 	doubtEnd int64
 	// goal advances the checkpoint's time.
-	goal Goal
+	goal gateway.Goal
 	// digest covers the records that a fresh restore has read, and overlap those below previous.end.
 	digest, overlap uint64
 	previous        finishedRestore
-}
-
-// Goal is an end offset that a log had at or after a time. A reader that gets there is up to date
-// as of that time, even if it never reaches the current end. The zero value is no goal.
-type Goal struct {
-	end, millis int64
-	pending     bool
-}
-
-// Offer sets the goal. A pending one yields only to one that the reader's position has reached.
-func (g *Goal) Offer(end int64, at time.Time, position int64) {
-	if !g.pending || position >= end {
-		*g = Goal{end, at.UnixMilli(), true}
-	}
-}
-
-// Reach ends the goal and returns its time, if position has reached it.
-func (g *Goal) Reach(position int64) (millis int64, reached bool) {
-	if !g.pending || position < g.end {
-		return 0, false
-	}
-	g.pending = false
-	return g.millis, true
 }
 
 // finishedRestore identifies the records that a fresh restore read.

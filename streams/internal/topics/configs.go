@@ -15,12 +15,8 @@ import (
 	"odradek/streams/internal/graph"
 )
 
-const (
-	// tombstoneRetention is the delete.retention.ms of new changelogs, and Kafka's default.
-	tombstoneRetention = 24 * time.Hour
-	// retentionDefault is Kafka's default retention.ms.
-	retentionDefault = 7 * 24 * time.Hour
-)
+// retentionDefault is Kafka's default retention.ms.
+const retentionDefault = 7 * 24 * time.Hour
 
 // ErrConfig is wrapped by errors about an internal topic whose configs can corrupt results.
 const ErrConfig gateway.PermanentError = "unsafe topic config"
@@ -56,7 +52,7 @@ func (c Configs) TombstoneMillis(topic string) int64 {
 	if p, known := c.policies[topic]; known {
 		return p.tombstoneMillis
 	}
-	return tombstoneRetention.Milliseconds()
+	return gateway.TombstoneMillisDefault
 }
 
 // CheckConfigs reports whether the settings in set.Configs are out of date, so that Run must be
@@ -119,7 +115,7 @@ func (c *Configs) describe(admin gateway.Admin, names []string) error {
 }
 
 func policyOf(configs []gateway.TopicConfig) policy {
-	p := policy{tombstoneMillis: tombstoneRetention.Milliseconds()}
+	p := policy{tombstoneMillis: gateway.TombstoneMillisDefault}
 	var deletes, limited bool
 	for _, c := range configs {
 		number, err := strconv.ParseInt(c.Value, 10, 64)
@@ -196,7 +192,7 @@ func (s Setup) configs(name string) []gateway.TopicConfig {
 		return append(internal, gateway.TopicConfig{Name: "cleanup.policy", Value: "delete"},
 			number("retention.ms", -1), number("retention.bytes", -1))
 	case use == stateTopic:
-		return append(internal, compact, number("delete.retention.ms", tombstoneRetention.Milliseconds()))
+		return append(internal, compact, number("delete.retention.ms", gateway.TombstoneMillisDefault))
 	case readAsTable && !asStream:
 		return []gateway.TopicConfig{compact}
 	case readAsTable || s.Graph.HoldsTable(name):

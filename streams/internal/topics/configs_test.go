@@ -73,7 +73,7 @@ func TestDeniedAndAlteredConfigs(t *testing.T) {
 	setup, set := setupOf(cluster), &Set{names: []string{"changelog", "global"}}
 	err := setup.loadConfigs(set)
 	if c := set.Configs; err != nil || len(c.Warnings) != 1 || c.TombstoneMillis("global") != 5 ||
-		c.TombstoneMillis("changelog") != tombstoneRetention.Milliseconds() {
+		c.TombstoneMillis("changelog") != gateway.TombstoneMillisDefault {
 		t.Fatalf("loaded %+v, %v", c, err)
 	}
 	cluster.denied = 0
