@@ -20,6 +20,7 @@ import (
 //	watermarkEntry       zero         the lowest order time that the input has yet to process
 //	inputTimeEntry       zero         the event time of the input's latest record
 //	caughtUpEntry        zero         when a table's input last had no record from the offset on
+//	retentionEntry       zero         that input's lowest known delete.retention.ms since then
 //	heldEntry + a topic  zero         the lowest time that the task holds back from that topic
 //	factsEntry           zero         the length of the facts, which follow as the rest of the stamp
 const (
@@ -31,6 +32,7 @@ const (
 	watermarkEntry  = "(watermark)"
 	inputTimeEntry  = "(input time)"
 	caughtUpEntry   = "(caught up)"
+	retentionEntry  = "(tombstone retention)"
 	heldEntry       = "(held)"
 	// reorderedFlag is the highest bit of the value of deploymentEntry; see Stamp.Reordered.
 	reorderedFlag = 1 << 63
@@ -140,6 +142,14 @@ func (s Stamp) WithCaughtUp(time int64) Stamp { return s.with(caughtUpEntry, ID{
 
 // CaughtUp is like Watermark, for the argument of WithCaughtUp.
 func (s Stamp) CaughtUp(offset int64) int64 { return s.timeAt(caughtUpEntry, offset) }
+
+// WithTombstoneMillis adds the retention that counts from the time of WithCaughtUp.
+func (s Stamp) WithTombstoneMillis(millis int64) Stamp {
+	return s.with(retentionEntry, ID{}, uint64(millis))
+}
+
+// TombstoneMillis is like Watermark, for the argument of WithTombstoneMillis.
+func (s Stamp) TombstoneMillis(offset int64) int64 { return s.timeAt(retentionEntry, offset) }
 
 // WithHeld adds the lowest time of the records that the task holds back from a repartition topic.
 func (s Stamp) WithHeld(topic string, time int64) Stamp {

@@ -235,6 +235,11 @@ func TestTableMissesTombstone(t *testing.T) {
 	for range 2 {
 		f.start(copyTable("in"), streams.Config{}).expectError("may have removed deletes")
 	}
+
+	// A longer retention does not bring the tombstone back.
+	raise := []kadm.AlterConfig{{Name: "delete.retention.ms", Value: new("86400000")}}
+	f.succeed(f.admin.AlterTopicConfigs(f.Context(), raise, "in"))
+	f.start(copyTable("in"), streams.Config{}).expectError("may have removed deletes")
 }
 
 func (f *fixture) endOf(topic string) int64 {
@@ -265,5 +270,13 @@ func TestIdleTableStaysUpToDate(t *testing.T) {
 	s.until("a commit with the new time", func(*engine.View) bool {
 		_, stamp := manifest.CutStamp(f.positionIn("in").Metadata)
 		return stamp.CaughtUp(1) > tomorrow
+	})
+
+	// A longer retention must cover a downtime that follows at once.
+	raise := []kadm.AlterConfig{{Name: "delete.retention.ms", Value: new("604800000")}}
+	f.succeed(f.admin.AlterTopicConfigs(f.Context(), raise, "in"))
+	s.until("a commit with the new retention", func(*engine.View) bool {
+		_, stamp := manifest.CutStamp(f.positionIn("in").Metadata)
+		return stamp.TombstoneMillis(1) == 604800000
 	})
 }

@@ -160,7 +160,7 @@ func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset 
 		own := stamp.WithInput(e.layout.IDs[o.Topic], o.Offset)
 		own = t.stampOrder(t.runner.Inputs()[i], &offsets[i], own)
 		own = e.stampClosing(t, t.runner.Inputs()[i], own)
-		own = t.stampCaughtUp(o, own)
+		own = e.stampCaughtUp(t, o, own)
 		if i == 0 {
 			offsets[i].Metadata = t.facts.Stamp(offsets[i].Metadata, own)
 		} else {

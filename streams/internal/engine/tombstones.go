@@ -19,16 +19,27 @@ const renewalsPerRetention = 24
 // tableInput tracks when a task was last up to date with an input that fills a table.
 type tableInput struct {
 	caughtUpMillis int64
-	goal           gateway.Goal
+	// tombstoneMillis is the lowest delete.retention.ms that was seen since then. Raising the setting
+	// brings no tombstone back.
+	tombstoneMillis int64
+	goal            gateway.Goal
 }
 
-// advance reports whether position has reached the goal.
-func (in *tableInput) advance(position int64) bool {
+// advance reports whether position has reached the goal. retention is the current setting.
+func (in *tableInput) advance(position, retention int64) bool {
+	in.tombstoneMillis = min(in.tombstoneMillis, retention)
 	millis, reached := in.goal.Reach(position)
 	if reached {
 		in.caughtUpMillis = millis
+		in.tombstoneMillis = retention
 	}
 	return reached
+}
+
+// isDue reports whether the committed time is old, or has another retention than the current one.
+func (in *tableInput) isDue(now time.Time, retention int64) bool {
+	return retention != in.tombstoneMillis ||
+		now.UnixMilli()-in.caughtUpMillis >= retention/renewalsPerRetention
 }
 
 // loadTableInputs continues the times of a task's last commit.
@@ -39,12 +50,14 @@ func (e *Engine) loadTableInputs(t *assigned, stamps []manifest.Stamp) {
 			continue
 		}
 		millis := stamps[i].CaughtUp(o.Offset)
+		retention := e.layout.Configs.TombstoneMillis(o.Topic)
 		if millis < 0 || o.Offset <= 0 || e.isAccepted(o.TopicPartition, o.Offset) {
 			// The tombstone of a value that still exists has its whole retention ahead of it.
-			extension := max(gateway.FirstLoadMillis-e.layout.Configs.TombstoneMillis(o.Topic), 0)
-			millis = e.gateway.Now().UnixMilli() + extension
+			millis = e.gateway.Now().UnixMilli() + max(gateway.FirstLoadMillis-retention, 0)
+		} else if stamped := stamps[i].TombstoneMillis(o.Offset); stamped >= 0 {
+			retention = min(retention, stamped)
 		}
-		t.tableInputs[o.Topic] = &tableInput{caughtUpMillis: millis}
+		t.tableInputs[o.Topic] = &tableInput{caughtUpMillis: millis, tombstoneMillis: retention}
 	}
 }
 
@@ -55,10 +68,10 @@ func (e *Engine) checkTombstones(t *assigned, batch gateway.Batch) error {
 		return nil
 	}
 	position := t.runner.Input(batch.Topic).Position()
-	in.advance(position)
+	in.advance(position, e.layout.Configs.TombstoneMillis(batch.Topic))
 	in.goal.Offer(batch.LastStableOffset, batch.RequestedAt, position)
 	age := e.gateway.Now().UnixMilli() - in.caughtUpMillis
-	if batch.GapEnd == 0 || age < e.layout.Configs.TombstoneMillis(batch.Topic) {
+	if batch.GapEnd == 0 || age < in.tombstoneMillis {
 		return nil
 	}
 	expiredEnd, err := e.gateway.ExpiredEnd(batch.TopicPartition)
@@ -69,8 +82,9 @@ func (e *Engine) checkTombstones(t *assigned, batch gateway.Batch) error {
 	return &manifest.ConflictError{Application: application, Conflicts: []manifest.Conflict{{
 		Subject: fmt.Sprintf("input %q", batch.Topic),
 		Difference: fmt.Sprintf("its table was last up to date %v ago, which exceeds "+
-			"delete.retention.ms, so compaction may have removed deletes from offset %d of %s on",
-			(time.Duration(age) * time.Millisecond).Round(time.Second), position, batch.TopicPartition),
+			"delete.retention.ms (%d at its lowest), so compaction may have removed deletes from "+
+			"offset %d of %s on", (time.Duration(age) * time.Millisecond).Round(time.Second),
+			in.tombstoneMillis, position, batch.TopicPartition),
 		Choices: []string{"to keep the state, with any rows that were deleted: " + e.acceptance()},
 	}}}
 }
@@ -82,8 +96,8 @@ func (e *Engine) renewTableInputs() {
 	var due []gateway.TopicPartition
 	for _, t := range e.running {
 		for _, o := range t.offsets {
-			interval := e.layout.Configs.TombstoneMillis(o.Topic) / renewalsPerRetention
-			if in := t.tableInputs[o.Topic]; in != nil && now.UnixMilli()-in.caughtUpMillis >= interval {
+			in := t.tableInputs[o.Topic]
+			if in != nil && in.isDue(now, e.layout.Configs.TombstoneMillis(o.Topic)) {
 				due = append(due, o.TopicPartition)
 			}
 		}
@@ -99,18 +113,18 @@ func (e *Engine) renewTableInputs() {
 		t := e.inputs[p]
 		in, position := t.tableInputs[p.Topic], t.runner.Input(p.Topic).Position()
 		in.goal.Offer(ends[i], now, position)
-		if in.advance(position) {
+		if in.advance(position, e.layout.Configs.TombstoneMillis(p.Topic)) {
 			t.runner.Touch()
 		}
 	}
 }
 
-// stampCaughtUp adds the time of a table's input to the stamp of its offset.
-func (t *assigned) stampCaughtUp(o gateway.Offset, stamp manifest.Stamp) manifest.Stamp {
+// stampCaughtUp adds the time and the retention of a table's input to the stamp of its offset.
+func (e *Engine) stampCaughtUp(t *assigned, o gateway.Offset, stamp manifest.Stamp) manifest.Stamp {
 	in := t.tableInputs[o.Topic]
 	if in == nil {
 		return stamp
 	}
-	in.advance(o.Offset)
-	return stamp.WithCaughtUp(in.caughtUpMillis)
+	in.advance(o.Offset, e.layout.Configs.TombstoneMillis(o.Topic))
+	return stamp.WithCaughtUp(in.caughtUpMillis).WithTombstoneMillis(in.tombstoneMillis)
 }
