@@ -3,6 +3,7 @@ package worker
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
@@ -51,6 +52,12 @@ func TestMissedTombstoneHaltsUntilItIsSkipped(t *testing.T) {
 	f.expire("old") // is no loss for a new sink
 	f.runTo(f.put("key", []byte("2")), plugin)
 	end := f.expire("key")
+	f.staysHalted("delete.retention.ms", plugin)
+
+	// A longer retention does not bring the tombstone back.
+	raise := []kadm.AlterConfig{{Name: "delete.retention.ms", Value: new("86400000")}}
+	altered := suite.Must(kadm.NewClient(f.client).AlterTopicConfigs(f.ctx, raise, "in"))
+	suite.NoError(t, altered[0].Err)
 	f.staysHalted("delete.retention.ms", plugin)
 	f.skip()
 	f.runTo(end, plugin)

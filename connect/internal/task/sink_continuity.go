@@ -58,6 +58,9 @@ type continuity struct {
 
 	freshness freshness
 	goal      gateway.Goal
+	// tombstoneMillis is the topic's delete.retention.ms, which is read again from describeAt on.
+	tombstoneMillis int64
+	describeAt      time.Time
 
 	phase    phase
 	offset   int64 // of the reader

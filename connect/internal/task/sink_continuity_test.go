@@ -154,7 +154,7 @@ func TestContinuity(t *testing.T) {
 
 func TestWitnessBelongsToItsTopicAndOffset(t *testing.T) {
 	id, want := [16]byte{1}, witness{Last: 4, Next: 5, Checksum: 6}
-	fresh := upToDateAt(time.UnixMilli(7))
+	fresh := upToDateAt(time.UnixMilli(7)).under(0)
 	for _, metadata := range []string{"", "[3] ", fmt.Sprintf("%x", id)} {
 		plain := stamp{topicID: id}.encode(metadata)
 		o := gateway.Offset{Offset: 5, Metadata: plain}
@@ -184,6 +184,16 @@ func TestWitnessOfVersion06HasNoFreshness(t *testing.T) {
 	o := gateway.Offset{Offset: 5, Metadata: "[3]" + encodeDigits(want.encode(id, 5)) + stamped}
 	if got, f, rest := cutWitness(id, o); got != want || f != (freshness{}) || rest != "[3]"+stamped {
 		t.Errorf("got %v, %v and %q", got, f, rest)
+	}
+}
+
+func TestFreshnessWithoutARetentionIsRead(t *testing.T) {
+	stored := encodeDigits([]byte("fres\x00\x00\x00\x00\x00\x00\x00\x07\x00"))
+	for _, metadata := range []string{"", "[3]", strings.Repeat(" ", 100)} {
+		f, rest := cutFreshness(metadata + stored)
+		if f != upToDateAt(time.UnixMilli(7)) || rest != metadata {
+			t.Errorf("after %q: got %v and %q", metadata, f, rest)
+		}
 	}
 }
 

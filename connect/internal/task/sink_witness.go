@@ -125,8 +125,7 @@ func (w witness) insert(f freshness, topicID [16]byte, o gateway.Offset) (_ stri
 	if digits == "" {
 		digits = emptyStamp()
 	}
-	raw, _ := binary.Append(nil, binary.BigEndian, f) // its size is fixed
-	metadata += encodeDigits(raw) + encodeDigits(w.encode(topicID, o.Offset)) + digits
+	metadata += encodeDigits(f.encode()) + encodeDigits(w.encode(topicID, o.Offset)) + digits
 	return metadata, len(metadata)+4*markBytes <= metadataBytesMax
 }
 
@@ -156,7 +155,7 @@ func (s *sinkSession) withWitnesses(offsets []gateway.Offset) (witnessed []gatew
 		if c != nil {
 			c.committed = c.witness
 			if millis, reached := c.goal.Reach(o.Offset); reached {
-				c.freshness = upToDateAt(time.UnixMilli(millis))
+				c.freshness = upToDateAt(time.UnixMilli(millis)).under(c.tombstoneMillis)
 			}
 			if metadata, ok := c.insert(c.freshness, s.group.ancestries[o.Topic].ID, o); ok {
 				o.Metadata = metadata
