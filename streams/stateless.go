@@ -218,7 +218,7 @@ func MapKeys[K, V, L any](s *Stream[K, V], f func(K) L) *Stream[L, V] {
 	null, nullInput := flow.NullOf[L](), flow.NullOf[K]()
 	open := func(_ *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			if r.NullKey && !nullInput.Is(r.Key) {
+			if (r.NullKey && !nullInput.Is(r.Key)) || flow.IsTruncate(r) {
 				var none L
 				emit(flow.WithKey(r, none, true))
 				return
@@ -239,7 +239,8 @@ func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
 		key := f(r.Key, r.Value)
 		emit(flow.WithKey(r, key, null.Is(key)))
 	}
-	return derive(s, flow.Rekeying(s.port, "SelectKey", process), true)
+	same := func(r flow.Record[K, V]) flow.Record[K, V] { return r }
+	return derive(s, flow.Rekeying(s.port, "SelectKey", process, same), true)
 }
 
 // Map replaces each key and value. A later stateful step repartitions the stream. A delete can stop
@@ -254,7 +255,7 @@ func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 			NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
 		})
 	}
-	return derive(s, flow.Rekeying(s.port, "Map", process), true)
+	return derive(s, flow.Rekeying(s.port, "Map", process, flow.Delete[W, K, V]), true)
 }
 
 // FlatMap emits one record for each pair that f returns. A later stateful step repartitions the
@@ -270,5 +271,5 @@ func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *St
 			})
 		}
 	}
-	return derive(s, flow.Rekeying(s.port, "FlatMap", process), true)
+	return derive(s, flow.Rekeying(s.port, "FlatMap", process, flow.Delete[W, K, V]), true)
 }

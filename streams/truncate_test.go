@@ -75,6 +75,48 @@ func TestTruncateEventPassesJoinsAndNewKeys(t *testing.T) {
 	}
 }
 
+// With a key, the event would be a row to the readers of the output.
+func TestTruncateEventWithAValueGetsNoKey(t *testing.T) {
+	type stream = *streams.Stream[[]byte, []byte]
+	type pair = streams.KeyValue[[]byte, []byte]
+	raw, key := streams.Bytes, []byte("k")
+	event := truncateEvents()["null"]
+	event.Value = []byte(`{"op":"t"}`)
+	event.NullValue = false
+	for kind, test := range map[string]struct {
+		step       func(stream) stream
+		keepsValue bool
+	}{
+		"MapKeys": {func(s stream) stream {
+			return streams.MapKeys(s, func([]byte) []byte { return key })
+		}, true},
+		"SelectKey": {func(s stream) stream {
+			return streams.SelectKey(s, func(_, _ []byte) []byte { return key })
+		}, true},
+		"Map": {func(s stream) stream {
+			return streams.Map(s, func(_, v []byte) ([]byte, []byte) { return key, v })
+		}, false},
+		"FlatMap": {func(s stream) stream {
+			return streams.FlatMap(s, func(_, _ []byte) []pair { return nil })
+		}, false},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			topology := streams.NewTopology("app")
+			test.step(streams.From(topology, "in", raw, raw)).To("out", raw, raw)
+			d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{})
+			suite.NoError(t, streamstest.Input(d, "in", raw, raw).TryPipe(event))
+			want := truncateEvents()["null"]
+			if test.keepsValue {
+				want = event
+			}
+			got := streamstest.Output(d, "out", raw, raw).Read()
+			if fmt.Sprint(got) != fmt.Sprint([]streams.Record[[]byte, []byte]{want}) {
+				t.Errorf("got %v, want %v", got, want)
+			}
+		})
+	}
+}
+
 func TestComputedDestinationStopsAtATruncateEvent(t *testing.T) {
 	text, raw := streams.String, streams.Bytes
 	topology := streams.NewTopology("app")

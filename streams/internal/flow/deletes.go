@@ -60,20 +60,22 @@ func MergeUpdates[K, V any](
 }
 
 // Rekeying adds a step that computes keys from values. Its function receives no delete that V
-// cannot express.
+// cannot express. A truncate event that can reach rows keeps its null key, and gets its value from
+// truncate.
 func Rekeying[K, V, L, W any](
 	in *Port[Record[K, V]], kind string, process func(r Record[K, V], emit func(Record[L, W])),
+	truncate func(Record[K, V]) Record[K, W],
 ) *Port[Record[L, W]] {
 	null := NullOf[V]()
 	return Then(in, kind, func(op *task.Operator, emit func(Record[L, W])) func(Record[K, V]) {
 		feedsRows := op.Declared().FeedsRows()
 		return func(r Record[K, V]) {
 			switch {
-			case !HidesNull(r, null):
-				process(r, emit)
 			case feedsRows && IsTruncate(r):
 				var none L
-				emit(WithKey(Delete[W](r), none, true))
+				emit(WithKey(truncate(r), none, true))
+			case !HidesNull(r, null):
+				process(r, emit)
 			default:
 				rejectDelete(op, feedsRows && !r.NullKey, errDeleteLacksKey)
 			}
