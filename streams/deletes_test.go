@@ -274,6 +274,32 @@ func TestFilterBeforeAMergeProtectsTheRowsOfOtherInputs(t *testing.T) {
 	})
 }
 
+func TestFilterBeforeAMergeProtectsTheRowsOfATopic(t *testing.T) {
+	merge := func(t *streams.Topology, s textStream) textStream {
+		return s.Filter(isEuropean).Merge(input(t, "other"))
+	}
+	for name, build := range map[string]textStep{
+		"To": merge,
+		"ToWith": func(t *streams.Topology, s textStream) textStream {
+			copied := streams.Destination[string, string]{Topic: "copy"}
+			merge(t, s).ToWith(copied, streams.String, streams.String)
+			return s
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newTextApp(t, streamstest.DriverConfig{}, build)
+			a.pipe("k", "eu", 1, "k=eu@1")
+			expectStop(a, "DropDeletes")
+		})
+	}
+	expectDelete(t, func(t *streams.Topology, s textStream) textStream {
+		return merge(t, s.DropDeletes())
+	}, "")
+	expectDelete(t, func(t *streams.Topology, s textStream) textStream {
+		return merge(t, s).DropDeletes()
+	}, "")
+}
+
 func TestDeletesPassTheMergedBranchesOfOneInput(t *testing.T) {
 	expectDelete(t, func(_ *streams.Topology, s textStream) textStream {
 		matched, rest := s.Branch(isEuropean)

@@ -20,8 +20,9 @@ import (
 //   - [Stream.Filter], [Stream.Peek], the steps that map values, and joins with a table pass it on.
 //     [Stream.Branch] passes it to both branches. That includes the deletes of keys whose records
 //     were rejected. Only [Table.Filter] also deletes a row that stops matching.
-//   - Filter and Branch stop if their output is merged into a table with rows from other topics,
-//     which the delete could remove. Filter after the [Stream.Merge], or read with [Nullable].
+//   - Filter and Branch stop if their output is merged into a table or a topic with rows from other
+//     topics, which the delete could remove. Filter after the [Stream.Merge], read with [Nullable],
+//     or use [Stream.DropDeletes] for events.
 //   - [Map], [FlatMap] and [SelectKey] stop under every [ErrorPolicy] if the delete has a key and
 //     their output reaches a topic, a table or a processor. Otherwise they drop it. Use [MapKeys]
 //     if the old key suffices, [GroupTableBy] to key rows by a field, and [Stream.DropDeletes] for

@@ -19,13 +19,14 @@ var errDeleteLacksDestination = errors.New("a delete (null value) has no value t
 	"records are events, or read them with a Nullable codec and handle nil")
 
 var errDeleteLacksOwner = errors.New("a delete (null value) has no value to filter by, and could " +
-	"remove a row that another input of the Merge has put into the table; filter after the Merge, " +
-	"or read the inputs with a Nullable codec and return true for nil where a delete should pass")
+	"remove a row that another input of the Merge has put into the table or topic; filter after " +
+	"the Merge, call DropDeletes first if the records are events, or read the inputs with a " +
+	"Nullable codec and return true for nil where a delete should pass")
 
 // PassDelete returns the function with which a filter passes on a delete that V cannot express. It
-// stops the task instead if the filter may be there to keep that key from a merged table.
+// stops the task instead if the filter may be there to keep that key from a merged output.
 func PassDelete[K, V any](op *task.Operator, emit func(Record[K, V])) func(Record[K, V]) {
-	if !op.Declared().FeedsMergedTable() {
+	if !op.Declared().FeedsMergedRows() {
 		return emit
 	}
 	return func(r Record[K, V]) { rejectDelete(op, !r.NullKey, errDeleteLacksOwner) }

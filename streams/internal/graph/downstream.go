@@ -17,25 +17,28 @@ func (n *Node) FeedsRows() bool {
 		if end.isKind("Join", "LeftJoin", "OuterJoin") {
 			return end.FeedsTable()
 		}
-		return end.isKind("ToTable", "Process", "To") || strings.HasPrefix(end.Kind, "ToWith")
+		return end.keepsRows() || end.isKind("Process")
 	})
 }
 
 // FeedsTable is FeedsRows for tables alone.
-func (n *Node) FeedsTable() bool { return len(n.fedTables()) > 0 }
+func (n *Node) FeedsTable() bool {
+	isTable := func(end *Node) bool { return end.isKind("ToTable") }
+	return slices.ContainsFunc(n.ends((*Node).passesDeletes), isTable)
+}
 
-// FeedsMergedTable reports whether a delete that n emits can reach a table that also has rows from
-// a topic that n does not read.
-func (n *Node) FeedsMergedTable() bool {
+// FeedsMergedRows reports whether a delete that n emits can reach a table or a user's topic that
+// also has rows from a topic that n does not read.
+func (n *Node) FeedsMergedRows() bool {
 	own := n.inputTopics()
 	isForeign := func(t *Topic) bool { return !slices.Contains(own, t) }
-	return slices.ContainsFunc(n.fedTables(), func(table *Node) bool {
-		return slices.ContainsFunc(table.inputTopics(), isForeign)
+	return slices.ContainsFunc(n.ends((*Node).passesDeletes), func(end *Node) bool {
+		return end.keepsRows() && slices.ContainsFunc(end.inputTopics(), isForeign)
 	})
 }
 
-func (n *Node) fedTables() []*Node {
-	return filter(n.ends((*Node).passesDeletes), func(end *Node) bool { return end.isKind("ToTable") })
+func (n *Node) keepsRows() bool {
+	return n.isKind("ToTable", "To") || strings.HasPrefix(n.Kind, "ToWith")
 }
 
 // inputTopics returns the user's topics whose records reach n, also through repartition topics.
