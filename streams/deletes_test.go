@@ -323,6 +323,46 @@ func TestRowMovesBetweenTheMergedViewsOfATable(t *testing.T) {
 	a.pipe("k", "-", 4, "k=-@4")
 }
 
+func TestMergeRefusesViewsThatAreCoalescedApart(t *testing.T) {
+	isOther := func(k, v string) bool { return !isEuropean(k, v) }
+	topology := streams.NewTopology("app")
+	rows := input(topology, "in").ToTable("t")
+	european := rows.Filter(isEuropean).Coalesce().ToStream()
+	others := rows.Coalesce().Filter(isOther).ToStream()
+
+	// None of these can delete the row of another view of its table.
+	european.Merge(input(topology, "more").ToTable("more").Filter(isOther).Coalesce().ToStream())
+	european.DropDeletes().Merge(others.DropDeletes())
+	streams.MapKeys(european, strings.ToUpper).Merge(streams.MapKeys(others, strings.ToLower))
+	rows.Coalesce().ToStream().Merge(rows.ToStream())
+	european.Merge(european).To("out", streams.String, streams.String)
+	if err := topology.Err(); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, merge := range map[string]func(a, b, unrelated textStream) textStream{
+		"first":  func(a, b, _ textStream) textStream { return a.Merge(b) },
+		"second": func(a, b, _ textStream) textStream { return b.Merge(streams.MapValues(a, present)) },
+		"nested": func(a, b, unrelated textStream) textStream { return unrelated.Merge(a).Merge(b) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			topology := streams.NewTopology("app")
+			rows := input(topology, "in").ToTable("t")
+			merge(rows.Filter(isEuropean).Coalesce().ToStream(), rows.Filter(isOther).ToStream(),
+				input(topology, "more")).To("out", streams.String, streams.String)
+			expectMatch(t, topology.Err(), "call Coalesce once")
+		})
+	}
+
+	a := newTextApp(t, streamstest.DriverConfig{}, func(_ *streams.Topology, s textStream) textStream {
+		rows := s.ToTable("t").Coalesce()
+		return rows.Filter(isEuropean).ToStream().Merge(rows.Filter(isOther).ToStream())
+	})
+	a.pipe("k", "us", 1, "k=us@1")
+	a.pipe("k", "eu", 2, "k=eu@2")
+	a.pipe("k", "us", 3, "k=-@3 k=us@3")
+}
+
 func TestJoinOfStreamsStopsAtADeleteOnlyBeforeATable(t *testing.T) {
 	join := func(s textStream) textStream {
 		windows := streams.JoinWindows{After: time.Second, Grace: streams.NoGrace}

@@ -87,7 +87,8 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 
 // Merge interleaves streams, preserving the order within each. The result takes each codec from the
 // first input that has one. If a row moves between two views of a table whose updates are merged,
-// the delete of the old view does not remove the row of the new one.
+// the delete of the old view does not remove the row of the new one. [Table.Coalesce] must
+// therefore precede the filters of such views, and be shared by them.
 //
 // Merged topics may have equal keys in different partitions, so they are repartitioned for an
 // aggregation or a table, unless [Stream.AssumeCopartitioned] says that they do not.
@@ -119,6 +120,10 @@ func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	}
 	node := s.topology.builder.AddNode("Merge", parents...)
 	node.Interleaves = true
+	if node.FollowsTables() && node.MergesDelayedDeletes() {
+		s.topology.builder.Errorf("Merge would lose a row that moves between two views of a table, " +
+			"because Coalesce delays the old view's delete; call Coalesce once, before the filters")
+	}
 	out := derive(s, flow.NewPort[flow.Record[K, V]](node), false)
 	for _, in := range slices.Backward(inputs) {
 		open := out.port.Open

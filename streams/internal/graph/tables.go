@@ -40,6 +40,43 @@ func (n *Node) FollowsTables() bool {
 	return len(filter(n.Builder.nodes, precedes)) > 1
 }
 
+// MergesDelayedDeletes reports whether n merges views of one table under their keys, one of which
+// has a filter and a Coalesce that another lacks. Its delete for a row that has moved to the other
+// view can then follow that view's write, in a later step.
+func (n *Node) MergesDelayedDeletes() bool {
+	views := n.views()
+	for _, view := range views {
+		for _, other := range views {
+			own := filter(view, func(m *Node) bool { return !slices.Contains(other, m) })
+			has := func(kind string) bool {
+				return slices.ContainsFunc(own, func(m *Node) bool { return m.Kind == kind })
+			}
+			if view[0] == other[0] && has("Filter") && has("Coalesce") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// views returns the views whose updates and deletes reach n under their keys. Each is the path from
+// its table to the parent of its ToStream.
+func (n *Node) views() (views [][]*Node) {
+	switch {
+	case n.Kind == "ToStream":
+		path := []*Node{n.Parents[0]}
+		for path[0].isKind("Filter", "MapTableValues", "Coalesce", "Materialize") {
+			path = slices.Insert(path, 0, path[0].Parents[0])
+		}
+		return [][]*Node{path}
+	case n.passesDeletes() && !n.isKind("MapKeys", "Map", "FlatMap", "SelectKey"):
+		for _, parent := range n.Parents {
+			views = append(views, parent.views()...)
+		}
+	}
+	return views
+}
+
 func (n *Node) emitsRows() bool {
 	for len(n.Parents) == 1 && (n.KeepsRecords() || n.isKind("MapValues", "TryMapValues")) {
 		n = n.Parents[0]
