@@ -63,6 +63,12 @@ func addsPolicy(policy, list, other string) bool {
 	return strings.Contains(list, policy) && !strings.Contains(other, policy)
 }
 
+// replacesCompaction reports whether a value of a setting makes a compacted topic delete instead.
+func replacesCompaction(name, value, current string) bool {
+	return name == config.CleanupPolicy && addsPolicy(config.CleanupDelete, value, current) &&
+		addsPolicy(config.CleanupCompact, current, value)
+}
+
 // admitRetention makes the mirrors of topics keep at least what their sources keep. It returns an
 // error for each topic that must not be copied now.
 func (t *topicSettings) admitRetention(ctx context.Context, topics []string) map[string]error {
@@ -120,9 +126,7 @@ func (t *topicSettings) extendRetention(
 		if source.Overrides[name] != "" && target.Overrides[name] != "" && t.mayBeBidirectional() {
 			continue // either side may be newer
 		}
-		if name == config.CleanupPolicy {
-			deletes = addsPolicy(config.CleanupDelete, value, target.All[name])
-		}
+		deletes = deletes || replacesCompaction(name, value, target.All[name])
 		changes = append(changes, kadm.AlterConfig{Name: name, Value: &value})
 		commands = append(commands, "--config "+name+"="+value)
 	}
@@ -153,6 +157,8 @@ func (t *topicSettings) follows(
 		return true
 	case t.mayBeBidirectional() && (value == previous[name] || value == target.All[name]):
 		return false // the value may have come from the target, whose own default must stay in force
+	case replacesCompaction(name, value, target.All[name]): // admitRetention stops the topic
+		return target.All[name] == previous[name]
 	case chosen || t.defaultsFrom == "source" || !keepsLess(name, value, target.All[name]):
 		return true
 	}

@@ -205,3 +205,19 @@ func TestTopicStopsIfItsCopiesCannotBeKept(t *testing.T) {
 		west.expect(topic, 0, "a")
 	}
 }
+
+func TestSyncKeepsTheCompactionOfAStoppedTopic(t *testing.T) {
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1, "cleanup.policy=delete"),
+		nodetest.Topic("follower", 1, "cleanup.policy=compact"))
+	west := startSite(t, "west", nodetest.Topic("east.t", 1, "cleanup.policy=compact"))
+	running := west.run(west.topicsFrom(east))
+	west.awaitLog(running, "topics alter east.t --config cleanup.policy=delete")
+	for _, bytes := range []string{"5000", "6000"} { // the second is not the first synchronization
+		east.alter("t", "max.message.bytes", bytes)
+		west.awaitSetting("east.t", "max.message.bytes", bytes)
+		west.expectSettings("east.t", "cleanup.policy=compact")
+	}
+	east.alter("follower", "cleanup.policy", "delete")
+	west.awaitSetting("east.follower", "cleanup.policy", "delete")
+}
