@@ -68,6 +68,13 @@ func (l *partitionLog) Kept(id kadm.TopicID) int64 {
 	return end
 }
 
+// isSkipped reports whether an offset is in a gap that an accepted loss has left.
+func (l *partitionLog) isSkipped(offset int64) bool {
+	return slices.ContainsFunc(l.ancestry.Losses, func(loss ancestry.Loss) bool {
+		return loss.Partition == l.Partition && loss.Start <= offset && offset < loss.End
+	})
+}
+
 // isLost reports whether an offset was lost when the partition was recovered from a bucket.
 func (l *partitionLog) isLost(offset int64) bool {
 	return slices.ContainsFunc(l.ancestry.Losses, func(loss ancestry.Loss) bool {

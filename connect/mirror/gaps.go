@@ -22,9 +22,10 @@ const advancesPerRetention = 24
 const missedTombstones divergence = "the mirror lagged by more than delete.retention.ms, so " +
 	"tombstones may have expired before they were copied"
 
-// describeCompaction updates tombstoneMillis. A topic that cannot be described keeps its entry.
+// describeCompaction updates tombstoneMillis. A topic that cannot be described keeps its entry,
+// or else is added to undescribed.
 func (s *source) describeCompaction(ctx context.Context, topics []string) {
-	current := map[string]int64{}
+	current, undescribed := map[string]int64{}, map[string]bool{}
 	for topic, settings := range s.source.Describe(ctx, topics,
 		"cleanup.policy", "delete.retention.ms") {
 		millis, err := strconv.ParseInt(settings.All["delete.retention.ms"], 10, 64)
@@ -32,9 +33,11 @@ func (s *source) describeCompaction(ctx context.Context, topics []string) {
 			current[topic] = millis
 		} else if previous, known := s.tombstoneMillis[topic]; known && settings.Err != nil {
 			current[topic] = previous
+		} else if settings.Err != nil {
+			undescribed[topic] = true
 		}
 	}
-	s.tombstoneMillis = current
+	s.tombstoneMillis, s.undescribed = current, undescribed
 }
 
 // checkGaps fails if a run may skip a tombstone that the target needs.
@@ -52,12 +55,18 @@ func (s *source) checkGaps(ctx context.Context, r *run) error {
 		if err != nil {
 			return readError("source", err)
 		}
-		if removed < record.Offset {
+		if removed < record.Offset && s.mayBeCompactedAt(r.gaps, removed) {
 			return checkExpiry(ctx, r.gaps, removed) // which covers the later gaps too
 		}
 		next = record.Offset + 1
 	}
 	return nil
+}
+
+// mayBeCompactedAt reports whether compaction may have caused a gap. A recovery from a bucket also
+// leaves one, which is no sign that an undescribed topic is compacted.
+func (s *source) mayBeCompactedAt(log *partitionLog, gapStart int64) bool {
+	return !s.undescribed[log.Topic] || !log.isSkipped(gapStart)
 }
 
 // checkExpiry fails if a tombstone may have expired at or after an offset.
@@ -71,6 +80,9 @@ func checkExpiry(ctx context.Context, log *partitionLog, offset int64) error {
 
 func (s *source) mayMissTombstones(p *partition) bool {
 	retention, compacted := s.tombstoneMillis[p.Topic]
+	if s.undescribed[p.Topic] {
+		retention, compacted = gateway.TombstoneMillisDefault, true
+	}
 	if !compacted || p.caughtUpMillis == 0 {
 		return false
 	}
@@ -90,9 +102,10 @@ func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal
 	if !due || !p.consuming || p.caughtUpMillis == 0 {
 		return
 	}
-	if p.next < reached.end && s.mayMissTombstones(p) {
+	log := s.source.Log(p.Topic, p.Partition)
+	if p.next < reached.end && s.mayMissTombstones(p) && s.mayBeCompactedAt(log, p.next) {
 		// Compaction has removed the end of the log, so no run will reveal this gap.
-		if err := checkExpiry(ctx, s.source.Log(p.Topic, p.Partition), p.next); err != nil {
+		if err := checkExpiry(ctx, log, p.next); err != nil {
 			s.pause(p, err)
 			return
 		}

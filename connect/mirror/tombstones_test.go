@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
@@ -184,4 +185,42 @@ func TestKeyDeletedInTheTargetIsNoRestore(t *testing.T) {
 	put(east, "last", []byte("last"))
 	west.awaitLog(west.run(west.topicsFrom(east, identity)), "may have deleted its key")
 	west.await("the next copy", func() bool { return has("last") })
+}
+
+func TestUndescribedTopicHasTheDefaultTombstoneRetention(t *testing.T) {
+	t.Parallel()
+	east := startSite(t, "east", append(withACLs(), nodetest.Topic("plain", 1),
+		nodetest.Topic("table", 1, compactsAtOnce("1")...))...)
+	west := startSite(t, "west", nodetest.Topic("east.plain", 1), nodetest.Topic("east.table", 1))
+	settings := west.topicsFrom(east, "sync.topic.configs.enabled=false")
+	running := west.run(settings)
+	for _, topic := range []string{"plain", "table"} {
+		east.deny(topic, kadm.OpDescribeConfigs)
+		east.put(topic, "a", []byte("a"))
+		west.awaitKey("east."+topic, "a")
+	}
+	running.stop()
+	run := worker.RunOffsets{Config: workerConfig(west.broker, t.Output()),
+		Settings: settingsOf(settings...)}
+	offsets := suite.Must(run.Read(west.ctx))
+	for _, o := range offsets {
+		o.Offset["caught_up"] = time.Now().AddDate(0, 0, -2).UnixMilli()
+	}
+	west.must(run.Alter(west.ctx, offsets))
+
+	aborter := east.newClient(kgo.TransactionalID("aborter"))
+	east.must(aborter.BeginTransaction())
+	east.must(aborter.ProduceSync(east.ctx, &kgo.Record{Topic: "plain"}).FirstErr())
+	east.must(aborter.EndTransaction(east.ctx, kgo.TryAbort))
+	east.awaitRemoval("table", east.put("table", "a", nil))
+	east.put("plain", "last", []byte("last"))
+	east.put("table", "last", []byte("last"))
+	running = west.run(settings)
+	west.awaitKey("east.plain", "last")
+	west.await("the stop or the copy", func() bool {
+		return running.hasLogged("table-0 at offset 1: .*tombstones") || west.hasKey("east.table", "last")
+	})
+	if west.hasKey("east.table", "last") {
+		t.Error("the partition was copied past the gap")
+	}
 }
