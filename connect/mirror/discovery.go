@@ -185,9 +185,10 @@ func (s *source) prepareTopics(ctx context.Context) map[string]error {
 			existing = append(existing, name)
 		}
 	}
-	s.describeCompaction(ctx, existing)
-	maps.Copy(topics, s.settings.admitTimestamps(ctx, existing))
-	maps.Copy(topics, s.settings.admitRetention(ctx, existing))
+	sources := s.source.Describe(ctx, existing, append(retentionSettings(), timestampAfter)...)
+	s.updateCompaction(sources)
+	maps.Copy(topics, s.settings.admitTimestamps(ctx, existing, sources))
+	maps.Copy(topics, s.settings.admitRetention(ctx, existing, sources))
 	return topics
 }
 

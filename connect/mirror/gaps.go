@@ -22,12 +22,11 @@ const advancesPerRetention = 24
 const missedTombstones divergence = "the mirror lagged by more than delete.retention.ms, so " +
 	"tombstones may have expired before they were copied"
 
-// describeCompaction updates tombstoneMillis. A topic that cannot be described keeps its entry,
-// or else is added to undescribed.
-func (s *source) describeCompaction(ctx context.Context, topics []string) {
+// updateCompaction updates tombstoneMillis. A topic that cannot be described keeps its entry, or
+// else is added to undescribed.
+func (s *source) updateCompaction(sources map[string]describedSettings) {
 	current, undescribed := map[string]int64{}, map[string]bool{}
-	for topic, settings := range s.source.Describe(ctx, topics,
-		"cleanup.policy", "delete.retention.ms") {
+	for topic, settings := range sources {
 		millis, err := strconv.ParseInt(settings.All["delete.retention.ms"], 10, 64)
 		if err == nil && strings.Contains(settings.All["cleanup.policy"], "compact") {
 			current[topic] = millis

@@ -27,6 +27,10 @@ var retentionLimits = map[string]string{
 	config.MinCompactionLagMs: config.CleanupCompact,
 }
 
+func retentionSettings() []string {
+	return append(slices.Collect(maps.Keys(retentionLimits)), config.CleanupPolicy)
+}
+
 func isRetention(name string) bool {
 	return name == config.CleanupPolicy || retentionLimits[name] != ""
 }
@@ -71,16 +75,13 @@ func replacesCompaction(name, value, current string) bool {
 
 // admitRetention makes the mirrors of topics keep at least what their sources keep. It returns an
 // error for each topic that must not be copied now.
-func (t *topicSettings) admitRetention(ctx context.Context, topics []string) map[string]error {
+func (t *topicSettings) admitRetention(
+	ctx context.Context, topics []string, sources map[string]describedSettings,
+) map[string]error {
 	if !t.schedule.enabled || t.defaultsFrom == "target" {
 		return nil
 	}
-	names := []string{config.CleanupPolicy}
-	for name := range retentionLimits {
-		names = append(names, name)
-	}
-	sources := t.source.Describe(ctx, topics, names...)
-	targets := t.target.Describe(ctx, t.names.targets(topics), names...)
+	targets := t.target.Describe(ctx, t.names.targets(topics), retentionSettings()...)
 	problems := map[string]error{}
 	for _, topic := range topics {
 		if t.admitted[topic] && t.mayBeBidirectional() {

@@ -22,11 +22,12 @@ const (
 
 // admitTimestamps makes the mirrors of topics accept and keep the source's timestamps. It returns
 // an error for each topic that must not be copied now.
-func (t *topicSettings) admitTimestamps(ctx context.Context, topics []string) map[string]error {
+func (t *topicSettings) admitTimestamps(
+	ctx context.Context, topics []string, sources map[string]describedSettings,
+) map[string]error {
 	if !t.task.Config.Bool("preserve.timestamps") {
 		return nil
 	}
-	sources := t.source.Describe(ctx, topics, timestampAfter)
 	targets := t.target.Describe(ctx, t.names.targets(topics),
 		timestampType, timestampBefore, timestampAfter)
 	problems, restamped := map[string]error{}, map[string]bool{}
