@@ -133,7 +133,7 @@ func TestEarlierTasksAreFenced(t *testing.T) {
 			return errors.Join(s.Delete("in"), resize(s, 1))
 		}, 1},
 		"offsets": {func(s *herder.Store) error {
-			return errors.Join(s.SetState("in", control.Stopped), s.AlterOffsets("in", noWrites))
+			return errors.Join(s.SetState("in", control.Stopped), s.ChangeOffsets("in", false, noWrites))
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -64,15 +64,16 @@ func (o operations) ResetOffsets(ctx context.Context, name string) error {
 func (o operations) changeOffsets(
 	ctx context.Context, name string, changes []control.Offset,
 ) error {
+	reset := changes == nil
 	return o.slow().execute(ctx, func(c *cluster) error {
 		found, err := c.store.Get(name)
-		if err == nil && found.State == control.Stopped && (found.Source || changes == nil) {
+		if err == nil && found.State == control.Stopped && (found.Source || reset) {
 			err = o.claimStopped(c, found)
 		}
 		if err != nil {
 			return err
 		}
-		return c.offsetsChanger(changes)(name, func(spec herder.Spec) ([]herder.Write, error) {
+		return c.store.ChangeOffsets(name, reset, func(spec herder.Spec) ([]herder.Write, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
 				return nil, err
@@ -83,16 +84,6 @@ func (o operations) changeOffsets(
 			return nil, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
 		})
 	})
-}
-
-// offsetsChanger returns the store's method for changes, which are nil for a reset.
-func (c *cluster) offsetsChanger(
-	changes []control.Offset,
-) func(string, func(herder.Spec) ([]herder.Write, error)) error {
-	if changes == nil {
-		return c.store.ResetOffsets
-	}
-	return c.store.AlterOffsets
 }
 
 // claimStopped takes a stopped connector over, so that a change applies to the offsets that are

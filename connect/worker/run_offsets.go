@@ -63,7 +63,7 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 		return err
 	}
 	defer c.close()
-	return c.offsetsChanger(changes)(t.Name, func(herder.Spec) ([]herder.Write, error) {
+	return c.store.ChangeOffsets(t.Name, changes == nil, func(herder.Spec) ([]herder.Write, error) {
 		if t.stored.Source {
 			return t.worker.sourceOffsetWrites(c, t.parsed, changes)
 		}

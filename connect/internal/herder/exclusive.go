@@ -44,7 +44,7 @@ func (s *Store) Exclusive(name string, prepare func(control.Connector) ([]Write,
 			return control.Errorf(control.ErrConflict, "connector %s has changed meanwhile; retry", name)
 		}
 		if c.Deleted = !c.exists(); !c.Deleted && len(c.Slots) == 0 {
-			c.Version = t.epoch // fails an AlterOffsets that has already read the offsets
+			c.Version = t.epoch // fails a ChangeOffsets that has already read the offsets
 		}
 		t.put(c) // even a tombstone fails a concurrent Exclusive
 		for _, w := range writes {

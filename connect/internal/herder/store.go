@@ -169,19 +169,11 @@ type Write struct {
 	Record    gateway.Record
 }
 
-// AlterOffsets fences the tasks of a stopped connector and then calls prepare. The records that
+// ChangeOffsets fences the tasks of a stopped connector and then calls prepare. The records that
 // prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
-func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) error {
-	return s.changeOffsets(name, false, prepare)
-}
-
-// ResetOffsets is like AlterOffsets. It also empties the list of active topics, so that a sink's
-// missing offsets are not taken for expired ones, and a source accepts recreated topics.
-func (s *Store) ResetOffsets(name string, prepare func(Spec) ([]Write, error)) error {
-	return s.changeOffsets(name, true, prepare)
-}
-
-func (s *Store) changeOffsets(name string, reset bool, prepare func(Spec) ([]Write, error)) error {
+// A reset also empties the list of active topics, so that a sink's missing offsets are not taken
+// for expired ones, and a source accepts recreated topics.
+func (s *Store) ChangeOffsets(name string, reset bool, prepare func(Spec) ([]Write, error)) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
 	}

@@ -183,6 +183,7 @@ func (o *operator) seek(shard int) {
 		record.Timestamp = o.gateway.Now().UnixMilli()
 		return []herder.Write{{Partition: to, Record: record}}, err
 	}
-	o.request("seek", sourceName, func() error { return o.store.AlterOffsets(sourceName, prepare) })
+	o.request("seek", sourceName,
+		func() error { return o.store.ChangeOffsets(sourceName, false, prepare) })
 	o.origin.seeks[shard] = append(o.origin.seeks[shard], change)
 }
