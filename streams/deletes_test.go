@@ -300,6 +300,12 @@ func TestFilterBeforeAMergeProtectsTheRowsOfATopic(t *testing.T) {
 	}, "")
 }
 
+func TestDeletesPassAFilterBeforeAJoin(t *testing.T) {
+	expectDelete(t, func(t *streams.Topology, s textStream) textStream {
+		return enriched(t, s.Filter(isEuropean))
+	}, "k=-@2")
+}
+
 func TestDeletesPassTheMergedBranchesOfOneInput(t *testing.T) {
 	expectDelete(t, func(_ *streams.Topology, s textStream) textStream {
 		matched, rest := s.Branch(isEuropean)
