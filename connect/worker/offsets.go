@@ -73,7 +73,10 @@ func (o operations) changeOffsets(
 		if err != nil {
 			return err
 		}
-		return c.store.ChangeOffsets(name, reset, func(spec herder.Spec) ([]herder.Write, error) {
+		// A source without a ledger has only its active topics to accept a recreated one with.
+		current, err := o.parse(found.Config)
+		forget := reset || err == nil && current.ChecksOutput()
+		return c.store.ChangeOffsets(name, forget, func(spec herder.Spec) ([]herder.Write, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
 				return nil, err

@@ -171,9 +171,9 @@ type Write struct {
 
 // ChangeOffsets fences the tasks of a stopped connector and then calls prepare. The records that
 // prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
-// A reset also empties the list of active topics, so that a sink's missing offsets are not taken
-// for expired ones, and a source accepts recreated topics.
-func (s *Store) ChangeOffsets(name string, reset bool, prepare func(Spec) ([]Write, error)) error {
+// With forget, it also empties the list of active topics, so that a sink's missing offsets are not
+// taken for expired ones, and a source accepts recreated topics.
+func (s *Store) ChangeOffsets(name string, forget bool, prepare func(Spec) ([]Write, error)) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
 	}
@@ -204,7 +204,7 @@ func (s *Store) ChangeOffsets(name string, reset bool, prepare func(Spec) ([]Wri
 				"the request; stop it, check its offsets and retry", name)
 		}
 		c.Unfenced, c.OffsetTopic = 0, identity{}
-		if reset {
+		if forget {
 			c.TopicsEpoch = epoch
 		}
 		return nil

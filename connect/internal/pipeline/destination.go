@@ -81,6 +81,9 @@ func (s *Spec) Verbatim() bool {
 // Reroutes reports whether the connector has a routing transform.
 func (s *Spec) Reroutes() bool { return slices.ContainsFunc(s.New().steps, reroutes) }
 
+// ChecksOutput reports whether a source checks its topics itself, and so has no ledger.
+func (s *Spec) ChecksOutput() bool { return s.Plugin.ChecksOutput && !s.Reroutes() }
+
 func reroutes(s step) bool {
 	return strings.HasSuffix(s.class, "Router") || strings.Contains(s.class, "ExtractTopic") ||
 		s.value("route.by.field") != ""

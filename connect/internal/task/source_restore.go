@@ -47,7 +47,7 @@ func (r *sourceRunner) checkOffsetTopic() error {
 // openLedger sets the session's ledger and offsets, after verifying any repair that they need.
 func (s *sourceSession) openLedger(stored *offsets.Snapshot) (err error) {
 	s.start = stored.All()
-	if s.Spec.Plugin.ChecksOutput && !s.Spec.Reroutes() {
+	if s.Spec.ChecksOutput() {
 		return nil
 	}
 	config := ledger.Config{Gateway: s.gateway, Task: &s.Task, Stored: stored,

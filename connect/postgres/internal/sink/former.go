@@ -10,8 +10,8 @@ import (
 // of the old route therefore stays, and translates the replayed records like that of a partition
 // that is ahead.
 //
-// A former history is a row of routesTable without a target, in partition -1. Its origin begins with
-// the table's name and the route's origin.
+// A former history is a row of routesTable without a target, in partition -1. Its origin begins
+// with the table's name and the route's origin.
 const loadFormer = "SELECT history FROM " + routesTable +
 	" WHERE (connector, target, topic, partition) = ($1, '', $2, -1) AND starts_with(origin, $3)"
 
