@@ -125,6 +125,21 @@ func boundByClock(t *streams.Topology) {
 	graph.Of(t).ClockBound = true
 }
 
+func TestRecordAheadDelaysNoUnmatchedResult(t *testing.T) {
+	config := streamstest.DriverConfig{Start: time.UnixMilli(100_000)}
+	a := newTextApp(t, config, func(t *streams.Topology, s textStream) textStream {
+		boundByClock(t)
+		left, right := s.Branch(func(_, side string) bool { return side == "l" })
+		within := streams.JoinWindows{After: 10 * time.Millisecond, Grace: streams.NoGrace}
+		return streams.LeftJoin(left, right, "j", within, func(l string, _ *string) string { return l })
+	})
+	a.pipe("a", "l", 1, "")
+	a.pipe("ahead", "l", yearMillis, "")
+	a.pipe("b", "l", 5, "")
+	a.pipe("x", "r", 12, "a=l@1")
+	a.pipe("x", "r", 1000, "b=l@5")
+}
+
 func TestStreamTimeDoesNotPassTheWallClock(t *testing.T) {
 	config := streamstest.DriverConfig{Start: time.UnixMilli(100_000)}
 	a := newTextApp(t, config, func(t *streams.Topology, s textStream) textStream {

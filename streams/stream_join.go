@@ -39,7 +39,8 @@ func Join[K, L, R, V any](
 //
 // That result has the record's time. It is emitted at once if the key is null. Otherwise it waits
 // until the join's input has passed the window and its grace.
-// As in Kafka Streams, these results are emitted in batches, which can double the wait. See also
+// As in Kafka Streams, these results are emitted in batches, which can double the wait, and only a
+// record that has a key, a value and the latest time is sure to emit one. See also
 // [Windows.EmitOnClose] for input that is filtered out, and [Topology.AdvanceWhenIdle].
 func LeftJoin[K, L, R, V any](
 	left *Stream[K, L], right *Stream[K, R], name string, windows JoinWindows,

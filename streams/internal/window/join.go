@@ -203,7 +203,7 @@ func (j *Join) emitUnmatched(stop func(time int64) bool) {
 	j.scanFrom(spacePending, from, func(listKey, list []byte, _ int64) bool {
 		time, rest := parseByTime(listKey)
 		side, key := Side(rest[0]), rest[1:]
-		j.trigger = time
+		j.trigger = min(time, j.observed) // a record that is ahead must not delay the next scan
 		if open[Left] && open[Right] {
 			return false
 		}
