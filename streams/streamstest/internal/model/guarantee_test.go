@@ -158,9 +158,9 @@ func checkCoverage(t *testing.T, seeds int, reached map[string]int) {
 		t.Errorf("only %d of %d applications have had output to compare", reached[anyOutput], seeds)
 	}
 	for _, fact := range []string{
-		deletedInput, expiredRows, keylessDelete, misplacedKeys, "restart without the remedy",
-		"backlog", "crash", "crash that loses the state directory", "added instance", "reset",
-		"retention of processed input", closedWindow,
+		deletedInput, expiredRows, keylessDelete, mergedDelete, misplacedKeys,
+		"restart without the remedy", "backlog", "crash", "crash that loses the state directory",
+		"added instance", "reset", "retention of processed input", closedWindow,
 		"Filter", "MapValues", "FlatMapValues", "MapKeys", "SelectKey", "FlatMap", "Branch", "Merge",
 		"GroupBy", "Count", "Reduce", "Aggregate", "ToTable", "Table.Filter", "MapTableValues",
 		"GroupTableBy", "tumbling windows", "hopping windows", "sliding windows", "session windows",

@@ -15,6 +15,7 @@ const (
 	deletedInput  = "stop: input was deleted before it was processed"
 	expiredRows   = "stop: a table must be built from a topic whose start is gone"
 	keylessDelete = "stop: a delete needs a key that is computed from its value"
+	mergedDelete  = "stop: a filter cannot judge a delete, which may be for another input's row"
 	misplacedKeys = "stop: the inputs of a join have different partitioners"
 )
 
@@ -23,6 +24,9 @@ const (
 func (r *run) justify(err error) (cause string, remedy func()) {
 	says := func(text string) bool { return strings.Contains(err.Error(), text) }
 	a := r.application()
+	if says("another input of the Merge") && says("DropDeletes") && a.mergesDeletes {
+		return mergedDelete, r.mergeEventsAndReset
+	}
 	if says("Nullable") && says("DropDeletes") && a.hasKeylessDelete {
 		return keylessDelete, func() { r.code.dropsDeletes = true }
 	}
@@ -58,6 +62,12 @@ func (r *run) placeDifferently(inputs []*input) bool {
 		}
 	}
 	return false
+}
+
+// mergeEventsAndReset resets because the batch computation applies the new code to all input.
+func (r *run) mergeEventsAndReset() {
+	r.code.mergesEvents = true
+	r.reset()
 }
 
 func (r *run) repartitionAndReset() {

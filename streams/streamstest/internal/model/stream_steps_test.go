@@ -55,10 +55,12 @@ func (a *application) rekeying(s stream) stream {
 	s.placedBy = repartitioned
 	s.ordered = false
 	if a.dropsDeletes {
-		return s.with(s.DropDeletes(), withoutDeletes(s.records))
+		return s.events()
 	}
 	return s
 }
+
+func (s stream) events() stream { return s.with(s.DropDeletes(), withoutDeletes(s.records)) }
 
 func (a *application) selectKey(s stream) stream {
 	a.step("SelectKey")
@@ -98,7 +100,14 @@ func (a *application) branch(s stream) stream {
 
 func (a *application) merge(s stream) stream {
 	a.step("Merge")
-	return merged(s, a.stream(a.random.IntN(2)))
+	other := a.stream(a.random.IntN(2))
+	if a.mergesEvents {
+		s = s.events()
+		other = other.events()
+	}
+	both := merged(s, other)
+	a.mergesDeletes = a.mergesDeletes || len(withoutDeletes(both.records)) < len(both.records)
+	return both
 }
 
 func merged(l, r stream) stream {
@@ -170,10 +179,17 @@ func (a *application) writeOuterJoin(l, r stream) {
 		o.onClose = append(o.onClose, record{x.key, combine(x.value, absent), x.time})
 	}
 	// A record with the same key is in the same task. The wall clock may have limited its time.
+	// These results are emitted in batches, which can double the wait; see streams.LeftJoin.
 	o.isClosed = func(result record, now int64) bool {
-		end := result.time + reach + (disorder + lead).Milliseconds()
+		end := result.time + 2*(reach+disorder.Milliseconds()) + lead.Milliseconds()
+		all := slices.Concat(l.records, r.records)
+		for _, x := range all {
+			if x.value == deleted && x.time <= now {
+				end = max(end, x.time) // a delete emits no batch, nor does a record that is behind it
+			}
+		}
 		closes := func(x record) bool { return x.key == result.key && x.time > end && x.time <= now }
-		return slices.ContainsFunc(withoutDeletes(slices.Concat(l.records, r.records)), closes)
+		return slices.ContainsFunc(withoutDeletes(all), closes)
 	}
 	var joined *streams.Stream[string, int64]
 	if kind == left {

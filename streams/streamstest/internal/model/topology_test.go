@@ -14,6 +14,7 @@ const applicationID = "app"
 // code is what the programmer has changed in the application, following the advice of an error.
 type code struct {
 	dropsDeletes bool // before each step that computes keys from values
+	mergesEvents bool // it drops deletes before each merge of different topics
 	repartitions bool // each input
 }
 
@@ -34,6 +35,8 @@ type application struct {
 	lookedUp *table // by the latest join of a stream with a table
 	// hasKeylessDelete is set if a delete with unknownKey reaches an output or a table.
 	hasKeylessDelete bool
+	// mergesDeletes is set if a delete reaches a merge of different topics.
+	mergesDeletes bool
 	// joined lists, for each join by key, the topics whose producers have placed its records.
 	joined [][]*input
 }
