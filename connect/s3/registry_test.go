@@ -192,7 +192,7 @@ func TestSchemaRegistryFormatsKeepAllData(t *testing.T) {
 	scalars = append(scalars, "CASE id WHEN 6 THEN later END") // Protobuf has no defaults either
 	expectEqualTables()
 
-	const events = "14"
+	const events = "15" // with the row that is sent again after ADD COLUMN
 	for _, archive := range append(archives, plain) {
 		d.await("Parquet rows", events, func() string { return fmt.Sprint(len(archive.parquetRows())) })
 	}
