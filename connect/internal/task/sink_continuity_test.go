@@ -298,3 +298,10 @@ func TestWitnessesOfManyPartitionsAreCommittedInParts(t *testing.T) {
 		t.Errorf("got commits of %v offsets", got)
 	}
 }
+
+// Version 0.6 would take a longer one for the stamp of another topic, and repeat all records.
+func TestFreshnessIsShorterThanAStamp(t *testing.T) {
+	if size := len(freshness{}.under(1).encode()); size >= stampBytes {
+		t.Errorf("%d bytes", size)
+	}
+}

@@ -19,14 +19,15 @@ import (
 
 const (
 	freshnessMagic = 0x66726573
-	retentionMagic = 0x6b656570
+	retentionMagic = 0x6b70
 	// retentionInterval is how often a partition without gaps looks up delete.retention.ms.
 	retentionInterval = time.Minute
 )
 
 // freshness is when a target was last up to date with a partition, or began its first load. It
-// precedes the stored witness, where version 0.6 takes it for white space. The zero value is
-// unknown. The fields of its parts are exported for encoding/binary.
+// precedes the stored witness, where version 0.6 takes it for white space as long as it is shorter
+// than a stamp. The zero value is unknown. The fields of its parts are exported for
+// encoding/binary.
 type freshness struct {
 	retention storedRetention // omitted if it is zero
 	since     storedSince
@@ -35,7 +36,7 @@ type freshness struct {
 // storedRetention is the lowest delete.retention.ms that was seen since the time of a freshness.
 // Raising the setting brings no tombstone back. The zero value is unknown.
 type storedRetention struct {
-	Magic  uint32
+	Magic  uint16
 	Millis int64
 }
 
