@@ -71,6 +71,12 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 	}
 	var dropped []string
 	for _, peer := range peers {
+		for _, e := range peer.history.Endings {
+			// A history keeps a renamed field, but forgets a dropped one once its column has gone.
+			if _, kept := peer.history.Fields[e.Field]; !kept {
+				dropped = append(dropped, e.Field)
+			}
+		}
 		for field, past := range peer.history.Fields {
 			latest := !m.added[field].Known || past.Initial.Seen > m.added[field].Seen
 			if past.Initial.Known && latest && !past.Renamed && !m.ended.has(field, past.Column) {

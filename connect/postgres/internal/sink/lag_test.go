@@ -112,6 +112,39 @@ func TestLateRowsFollowARenamedColumn(t *testing.T) {
 	d.expect("SELECT sum(b), sum(a) FROM t", "[28 7]")
 }
 
+func TestArchivedColumnKeepsItsValuesWhenItsNameIsReused(t *testing.T) {
+	// Each leaves a history that has the column, and never sees it dropped.
+	for name, outdate := range map[string]func(database, *runningSink) *runningSink{
+		"an idle partition": func(_ database, s *runningSink) *runningSink {
+			s.sibling(1).at(1).write(sourceRow(1, "a"))
+			return s
+		},
+		"a replay": func(d database, s *runningSink) *runningSink {
+			d.rows("TRUNCATE t")
+			if err := s.checkpoint(); !errors.Is(err, extension.ErrRewound) {
+				s.Fatal(err)
+			}
+			s = s.expectRestartAt(0)
+			s.at(1).write(sourceRow(1, "a"))
+			return s
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDatabase(t, "")
+			s := d.open(unwrapping)
+			s.at(1).write(sourceRow(1, "a"))
+			s = outdate(d, s)
+			s.at(2).write(sourceRow(2))
+			d.rows("ALTER TABLE t RENAME a TO archived")
+			s = s.expectRestartAt(2)
+			s.at(3).write(sourceRow(3))
+			s = s.expectRestartAt(3)
+			s.at(4).write(sourceRow(1, "a"), sourceRow(4, "a"))
+			d.expect("SELECT * FROM t ORDER BY id", "[1 1 1] [2 NULL NULL] [3 NULL NULL] [4 NULL 4]")
+		})
+	}
+}
+
 func TestRenumberedColumnIsNotARenamedOne(t *testing.T) {
 	d := newDatabase(t, "CREATE TABLE t (id int PRIMARY KEY, a int, own int)")
 	s := d.open(unwrapping)
