@@ -16,7 +16,7 @@ const loadFormer = "SELECT history FROM " + routesTable +
 	" WHERE (connector, target, topic, partition) = ($1, '', $2, -1) AND starts_with(origin, $3)"
 
 // retireRoutes returns a statement that deletes the rows that a WHERE clause selects. It keeps the
-// listed members of their histories, once for each definition of the source table.
+// listed members of their histories, without duplicates.
 func retireRoutes(where, members string) string {
 	return "WITH retired AS (DELETE FROM " + routesTable + where + ` RETURNING *)
 		INSERT INTO ` + routesTable + ` (connector, target, topic, partition, origin, history)

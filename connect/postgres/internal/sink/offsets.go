@@ -172,7 +172,7 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 	if err := s.setUp(ctx); err != nil {
 		return err
 	}
-	// Without its relation, a former history only supplies the initial values of added columns.
+	// Without its relation, a former history supplies initial values, but no column numbers.
 	const kept = "'Fields'"
 	var batch pgconn.Batch // one transaction
 	if offsets == nil {

@@ -46,8 +46,8 @@ type frontier struct {
 	End     int64
 	// Whole is the time from which the topic has all rows: that of a snapshot or a truncate.
 	Whole int64 `json:",omitempty"`
-	// Announced is the time of the last snapshot that a user has caused, unlike one that a restart of
-	// the source repeats.
+	// Announced is the time of the last snapshot that a user or a new slot has caused, unlike one that
+	// a restart of the source repeats.
 	Announced int64 `json:",omitempty"`
 	// Source is the sourceName of the partition's rows, or severalSources.
 	Source  string `json:",omitempty"`

@@ -183,9 +183,11 @@ func (a *application) writeOuterJoin(l, r stream) {
 	o.isClosed = func(result record, now int64) bool {
 		end := result.time + 2*(reach+disorder.Milliseconds()) + lead.Milliseconds()
 		all := slices.Concat(l.records, r.records)
+		// A delete emits no batch, nor does a record that is behind it. With a backlog in the other
+		// input, any delete can be processed first.
 		for _, x := range all {
 			if x.value == deleted && x.time <= now {
-				end = max(end, x.time) // a delete emits no batch, nor does a record that is behind it
+				end = max(end, x.time)
 			}
 		}
 		closes := func(x record) bool { return x.key == result.key && x.time > end && x.time <= now }
