@@ -57,8 +57,13 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 	for _, h := range former {
 		peers = append(peers, &route{history: h})
 	}
+	// A history keeps a renamed field, but forgets a dropped one once no column has its name.
+	var forgotten endings
 	for _, peer := range peers {
 		for _, e := range peer.history.Endings {
+			if peer.history.Fields[e.Field].Column != e.Column {
+				forgotten = append(forgotten, e)
+			}
 			if c := w.namedColumn(t, e.Field); !peer.replaced && peer.history.Relation == t.relation &&
 				(c == nil || c.number != e.Column) {
 				m.ended = append(m.ended, e)
@@ -71,12 +76,6 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 	}
 	var dropped []string
 	for _, peer := range peers {
-		for _, e := range peer.history.Endings {
-			// A history keeps a renamed field, but forgets a dropped one once its column has gone.
-			if _, kept := peer.history.Fields[e.Field]; !kept {
-				dropped = append(dropped, e.Field)
-			}
-		}
 		for field, past := range peer.history.Fields {
 			latest := !m.added[field].Known || past.Initial.Seen > m.added[field].Seen
 			if past.Initial.Known && latest && !past.Renamed && !m.ended.has(field, past.Column) {
@@ -85,7 +84,7 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 			if past.Dropped {
 				dropped = append(dropped, field)
 			} else if c := t.numbered(past.Column); c != nil && peer.history.Relation == t.relation &&
-				c.name != field && c.name != fold(field) {
+				c.name != field && c.name != fold(field) && !forgotten.has(field, past.Column) {
 				m.renamed[field] = c.name
 			}
 		}

@@ -112,6 +112,26 @@ func TestLateRowsFollowARenamedColumn(t *testing.T) {
 	d.expect("SELECT sum(b), sum(a) FROM t", "[28 7]")
 }
 
+func TestLateRowsFollowAKeyThatIsRenamedTwice(t *testing.T) {
+	d := newDatabase(t, "")
+	row := func(key string, id int) message {
+		m := sourceRow(id, key, "a")
+		m.key = fmt.Sprintf(`{%q:%d}`, key, id)
+		return m
+	}
+	ahead := d.open(unwrapping)
+	behind, last := ahead.sibling(1), ahead.sibling(2)
+	behind.at(1).write(row("id", 1))
+	last.at(1).write(row("id", 2))
+	d.rows("ALTER TABLE t RENAME id TO k")
+	behind = behind.expectRestartAt(1)
+	behind.at(3).write(row("k", 3))
+	d.rows("ALTER TABLE t RENAME k TO k2")
+	behind.expectRestartAt(2).at(4).write(row("k", 4))
+	last.expectRestartAt(1).at(2).write(row("id", 5))
+	d.expect("SELECT sum(k2), sum(a) FROM t", "[15 15]")
+}
+
 func TestArchivedColumnKeepsItsValuesWhenItsNameIsReused(t *testing.T) {
 	// Each leaves a history that has the column, and never sees it dropped.
 	for name, outdate := range map[string]func(database, *runningSink) *runningSink{
@@ -138,9 +158,15 @@ func TestArchivedColumnKeepsItsValuesWhenItsNameIsReused(t *testing.T) {
 			d.rows("ALTER TABLE t RENAME a TO archived")
 			s = s.expectRestartAt(2)
 			s.at(3).write(sourceRow(3))
-			s = s.expectRestartAt(3)
+			s.group.Offset = 2
+			suite.NoError(s, alterOffsets(s.Context(), s.sink.task, []connect.SinkOffset{s.group}))
+			s = s.expectRestartAt(2)
+			s.at(3).write(sourceRow(3))
 			s.at(4).write(sourceRow(1, "a"), sourceRow(4, "a"))
 			d.expect("SELECT * FROM t ORDER BY id", "[1 1 1] [2 NULL NULL] [3 NULL NULL] [4 NULL 4]")
+			d.rows("ALTER TABLE t DROP a")
+			s = s.expectRestartAt(5)
+			s.expectStop(s.at(5).try(sourceRow(5, "a")), false, "no longer has a column")
 		})
 	}
 }

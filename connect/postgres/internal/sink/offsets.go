@@ -172,8 +172,8 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 	if err := s.setUp(ctx); err != nil {
 		return err
 	}
-	// Without its relation, a former history supplies initial values, but no column numbers.
-	const kept = "'Fields'"
+	// Without its relation, a former history tells only initial values and dropped columns.
+	const kept = "'Fields', 'Endings'"
 	var batch pgconn.Batch // one transaction
 	if offsets == nil {
 		batch.ExecParams(retireRoutes(" WHERE connector = $1 AND (partition >= 0 OR topic = '')", kept),
