@@ -102,6 +102,10 @@ func (b *Bed) AwaitUploads() {
 	b.Sync()
 	const settled = SessionTimeout + 2*lossWindow
 	began := b.World.Now()
+	// A request that an earlier outage has left hanging may time out later than RecoveryTimeout.
+	for b.World.Now().Plus(healInterval) < b.disaster.bucket.DisturbedUntil && !b.Failed() {
+		b.Wait(healInterval)
+	}
 	b.require("upload", func() bool {
 		return b.World.Now().Since(max(began, b.disaster.bucket.DisturbedUntil)) > settled
 	})
