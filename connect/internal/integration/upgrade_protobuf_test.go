@@ -50,7 +50,7 @@ func (s *upgradeSite) awaitCopy(query, want string) {
 
 func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
 	before := "[[1970-01-02 1970-01-01 00:00:00] [1970-01-03 1970-01-01 00:00:00]]"
-	after := "[[1970-01-03 1970-01-01 00:00:00 1970-01-01 f 2020-02-02] " +
+	after := "[[1970-01-03 1970-01-01 00:00:00 NULL f 2020-02-02] " +
 		"[1970-01-04 1970-01-01 00:00:01 2020-01-01 t 2020-02-02]]"
 	switch os.Getenv("RELEASED") {
 	case "9c6af99":
@@ -58,7 +58,7 @@ func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
 	case "0ba547a1":
 		// The schemas of 0.4 have no annotations, so its sink has created integer columns for times.
 		before = "[[1 0] [2 0]]"
-		after = "[[2 0 1970-01-01 f 2020-02-02] [3 1000 2020-01-01 t 2020-02-02]]"
+		after = "[[2 0 NULL f 2020-02-02] [3 1000 2020-01-01 t 2020-02-02]]"
 	}
 	s := newUpgradeSite(t)
 	server := httptest.NewServer(registrytest.Handler())
@@ -72,7 +72,7 @@ func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
 	s.stop(p)
 
 	suite.Must(s.postgres.Query(t.Context(), "copy",
-		"ALTER TABLE visits ALTER b TYPE timestamp USING 'epoch'"))
+		"ALTER TABLE visits ALTER b TYPE timestamp USING NULL"))
 	s.start(currentBinary, args...)
 	s.sql("DELETE FROM visits WHERE day = '1970-01-02'")
 	s.sql("ALTER TABLE visits ADD added date DEFAULT '2020-02-02'")
