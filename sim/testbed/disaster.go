@@ -103,7 +103,8 @@ func (b *Bed) AwaitUploads() {
 	const settled = SessionTimeout + 2*lossWindow
 	began := b.World.Now()
 	// A request that an earlier outage has left hanging may time out later than RecoveryTimeout.
-	for b.World.Now().Plus(healInterval) < b.disaster.bucket.DisturbedUntil && !b.Failed() {
+	hangsUntil := b.disaster.bucket.DisturbedUntil
+	for b.World.Now().Plus(healInterval) < hangsUntil && !b.Failed() {
 		b.Wait(healInterval)
 	}
 	b.require("upload", func() bool {
