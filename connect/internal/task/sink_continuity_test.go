@@ -299,7 +299,7 @@ func TestWitnessesOfManyPartitionsAreCommittedInParts(t *testing.T) {
 	}
 }
 
-// Version 0.6 takes metadata of that size for the stamp of another topic, and repeats all records.
+// Version 0.6 takes metadata of a stamp's size for another topic's stamp, and repeats all records.
 func TestFreshnessIsShorterThanAStamp(t *testing.T) {
 	if size := len(freshness{}.under(1).encode()); size >= stampBytes {
 		t.Errorf("%d bytes", size)

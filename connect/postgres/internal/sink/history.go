@@ -224,8 +224,9 @@ func (w *writer) currentFields(r *route) map[string]pastField {
 				continue
 			}
 		} else if r.migrations.ended.has(name, f.Column) {
+			// A renamed field stays. Another column belongs to a later field of that name.
 			if column.number != f.Column {
-				continue // the column belongs to a later field of that name
+				continue
 			}
 		} else if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
 			f.Dropped, f.Column = true, column.number
