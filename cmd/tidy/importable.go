@@ -29,7 +29,7 @@ const legacyPackages = `
 	sim/fault, sim/gateway, sim/member, sim/model, sim/model/ask, sim/model/frames, sim/network,
 	sim/oracle, sim/page, sim/schedule, sim/server, sim/story, sim/testbed, sim/trace,
 	cmd/conformance/history, cmd/conformance/migration, cmd/museum/mutate,
-	cmd/odradek/clientmetrics, deploy,
+	deploy,
 `
 
 // userPackages returns the packages that the root doc.go lists, or nil if there is none.

@@ -11,7 +11,7 @@ import (
 // TestLegacyPackagesAreClosed checks that legacyPackages does not grow and has no stale name that a
 // new package could reuse.
 func TestLegacyPackagesAreClosed(t *testing.T) {
-	const count = 87 // may only decrease
+	const count = 86 // may only decrease
 	legacy := fields(legacyPackages)
 	if len(legacy) != count {
 		t.Errorf("legacyPackages has %d entries, want %d: the list is closed", len(legacy), count)
