@@ -55,9 +55,9 @@ GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
 
 # .ci/servers installs Node.js here if the system has none that is recent enough.
-NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s
+NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s --prefix dev
 
-# Tests run at full size in every target but `test`. See internal/testing/suite.
+# Tests run at full size in every target but `test`. See dev/testkit/suite.
 export LONG_TESTS := 1
 
 # For commands that only compile or analyze: less garbage collection, for more memory.
@@ -75,13 +75,13 @@ DIRS = $(if $(PACKAGES),$(patsubst odradek/%,%, \
 # `make ci` tests each package in one target: these in `seeds`, `connectors` and `kerberos`, then
 # RACE_PACKAGES in `race`, and all others in `long-rest`.
 CAMPAIGNS         := ./sim/campaign ./streams/streamstest/internal/simulation \
-	./connect/internal/simulation ./cmd/odradek/internal/servers/simulation
+	./connect/internal/simulation ./schema/registry/internal/simulation
 # The other stream campaigns test one feature each, and get fewer seeds.
 BROAD_CAMPAIGNS   := '^Test(Order|OrderGrowth|Restore)?Campaign$$'
-CONNECTORS_RACE   := ./internal/testing/testserver ./connect/postgres/... ./connect/s3 \
-	./internal/tiered/objectstore
+CONNECTORS_RACE   := ./jepsen/testserver ./connect/postgres/... ./connect/s3 \
+	./netio/objectstore
 CONNECTORS_OTHERS := ./connect/internal/integration ./connect/file/internal/tail
-KERBEROS          := ./internal/security/kerberos
+KERBEROS          := ./netio/kerberos
 UNCLAIMED = $(filter-out \
 	$(call go-list,-find $(CAMPAIGNS) $(CONNECTORS_RACE) $(CONNECTORS_OTHERS) $(KERBEROS),go list failed), \
 	$(call go-list,-find $(addprefix ./,$(or $(PACKAGES),...)),PACKAGES must list directories of Go packages))
@@ -90,12 +90,11 @@ UNCLAIMED = $(filter-out \
 # SHARED, whose tests call them concurrently. Benchmarks, test tools and the simulator are left out.
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 THREADED    = $(patsubst ./%/,odradek/%,$(dir $(shell $(GREP_GO) --exclude='*_test.go' '$(CONCURRENT)' .)))
-PRODUCT    := $(addprefix odradek/,netio% diskio% node% connect% streams% internal/% \
+PRODUCT    := $(addprefix odradek/,netio% diskio% node% client% schema% connect% streams% \
 	cmd/internal/cli cmd/internal/serve cmd/odradek/%)
-TOOLS      := $(addprefix odradek/,internal/testing/% internal/lab/playground% internal/lab/scenario \
-	$(addprefix cmd/odradek/internal/,bench jepsen learn sim console/browser/%))
+TOOLS      := $(addprefix odradek/,$(addprefix cmd/odradek/internal/,bench jepsen learn sim))
 SHARED     := $(addprefix odradek/,cmd/odradek core/wire/schema connect/internal/httptransport \
-	connect/httpsink internal/schema/registry/state)
+	connect/httpsink schema/registry/state)
 RACE_PACKAGES = $(filter $(SHARED) $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
 REST_PACKAGES = $(filter-out $(RACE_PACKAGES),$(UNCLAIMED))
 
@@ -106,7 +105,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -timeout 20m -exec 'env CGO_ENAB
 SIMTEST := ./examples/billing ./sim/simtest/...
 
 # Packages whose tests have golden files and the flag -rewrite.
-GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/script"' --include=*_test.go .)))
+GOLDEN = $(sort $(dir $(shell grep -rlE 'dev/testkit/golden"|dev/testkit/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: avro-java jsonschema-java kerberos soak-components soak-runs museum-seeds
@@ -127,14 +126,14 @@ binary:
 fmt:
 	gofmt -l -w .
 
-# gofmt, vet, staticcheck (pinned in tools.mod) and our own rules.
+# gofmt, vet, staticcheck (pinned in dev/tools.mod) and our own rules.
 lint:
 	@out=$$(gofmt -l .); test -z "$$out" || { echo "not gofmt-ed, run make fmt:"; echo "$$out"; exit 1; }
 	$(GO_BATCH) vet ./...
-	$(GO) tool -modfile=tools.mod staticcheck ./...
+	$(GO) tool -modfile=dev/tools.mod staticcheck ./...
 	$(GO_BATCH) vet -tags synctests $(SIMTEST)
-	$(GO) tool -modfile=tools.mod staticcheck -tags synctests $(SIMTEST)
-	$(GO) run ./cmd/tidy
+	$(GO) tool -modfile=dev/tools.mod staticcheck -tags synctests $(SIMTEST)
+	$(GO) run ./dev/tidy
 
 # The JavaScript and CSS of the console, the simulator's timeline and the conformance clients: Biome,
 # and TypeScript on the JSDoc types. Both targets need Node.js and `npm ci`.
@@ -161,7 +160,7 @@ lint-workflows:
 # Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
 # in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
 api:
-	@$(GO) build -modfile=tools.mod -o bin/apidiff golang.org/x/exp/cmd/apidiff
+	@$(GO) build -modfile=dev/tools.mod -o bin/apidiff golang.org/x/exp/cmd/apidiff
 	@$(WITH_RELEASE) cd "$$tree"; \
 		GOFLAGS="$$GOFLAGS -trimpath" "$(CURDIR)/bin/apidiff" -m -w "$(CURDIR)/bin/released.api" odradek
 	@bin/apidiff -m -incompatible bin/released.api odradek > bin/api-changes.txt
@@ -197,7 +196,7 @@ portable: portable-tests darwin
 # The portable backend on this machine, with real clients in node's tests.
 portable-tests:
 	$(GO) vet -tags portable ./netio ./diskio
-	$(GO) tool -modfile=tools.mod staticcheck -tags portable ./netio ./diskio
+	$(GO) tool -modfile=dev/tools.mod staticcheck -tags portable ./netio ./diskio
 	$(GO) test -tags portable ./netio ./diskio ./node ./node/nodetest
 
 # The macOS build. It is never run, so it is not optimized.
@@ -228,7 +227,7 @@ seeds: binary
 	ODRADEK_SEED=1-20 $(GO) test ./streams/streamstest/internal/simulation -run 'Campaign$$' -skip $(BROAD_CAMPAIGNS)
 	ODRADEK_SEED=1-200 $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
 	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign -timeout 20m
-	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/servers/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=1-150 $(GO) test ./schema/registry/internal/simulation -run Campaign -timeout 20m
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
@@ -256,7 +255,7 @@ hashes-wasm: HASH_FLAGS = -exec "env -i 'PATH=$(CURDIR)/bin/_node/bin:$$PATH' \
 hashes-native hashes-noasm hashes-wasm hashes-arm64:
 	@mkdir -p bin
 	$(HASH_ENV) $(GO) test $(HASH_FLAGS) -run BytesArePinned ./core/batch
-	$(HASH_ENV) $(GO) run $(HASH_FLAGS) ./cmd/simhash examples/scenarios/failover.scenario \
+	$(HASH_ENV) $(GO) run $(HASH_FLAGS) ./dev/simhash examples/scenarios/failover.scenario \
 		examples/scenarios/regions.scenario > bin/$@.txt
 
 # Clusters with every fault, in rounds of 2,000 seeds. All fifty take some hours on two cores.
@@ -280,7 +279,7 @@ seed:
 soak: soak-components soak-runs
 
 soak-components:
-	$(GO) run ./cmd/soak --time $(MINUTES)m $(addprefix ./,$(PACKAGES))
+	$(GO) run ./dev/soak --time $(MINUTES)m $(addprefix ./,$(PACKAGES))
 
 # Each second has 10,000 seeds of its own, so that a later soak repeats none.
 soak-runs:
@@ -325,27 +324,27 @@ golden:
 	for p in $(GOLDEN); do $(GO) test $$p -rewrite || exit 1; done
 	git diff --stat
 
-# Checks that the simulator detects each planted bug in docs/breaks. Cached seeds are tried first, and
+# Checks that the simulator detects each planted bug in dev/museum/bugs. Cached seeds are tried first, and
 # museum-seeds also regenerates that cache.
 museum-seeds: MUSEUM_FLAGS = --write
 museum museum-seeds:
-	$(GO) run ./cmd/museum --known $(MUSEUM_FLAGS) $(if $(PACKAGES),--packages "$$(echo $(DIRS) | tr ' ' ,)")
+	$(GO) run ./dev/museum --known $(MUSEUM_FLAGS) $(if $(PACKAGES),--packages "$$(echo $(DIRS) | tr ' ' ,)")
 
 # Checks only that each planted bug still applies.
 museum-check:
-	$(GO) run ./cmd/museum --check
+	$(GO) run ./dev/museum --check
 
 # Runs the commands of the tutorial and of the pipeline guide. Needs PostgreSQL and SeaweedFS.
 tutorial: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 ODRADEK_BIN="$(CURDIR)/bin/odradek" \
-		.ci/unskipped $(GO) test -run '^Test(Tutorial|Pipeline)$$' ./cmd/docs
+		.ci/unskipped $(GO) test -run '^Test(Tutorial|Pipeline)$$' ./dev/docs
 
 # Runs real clients against a broker built from this tree.
 conformance: binary
-	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
+	$(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek"
 
 TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test \
-	./cmd/conformance/internal/applications -parallel 4 -timeout 20m
+	./dev/conformance/internal/applications -parallel 4 -timeout 20m
 
 # Runs the Python examples, kcat and a Java application against `odradek sim serve`.
 applications: binary
@@ -377,12 +376,12 @@ connectors: binary
 	bin/odradek jepsen connect --time 1s --scale 2
 	$(MAKE) --no-print-directory tiered-kill TIME=10s
 
-# Runs the tests that start MIT's KDC, which .ci/servers installs. Outside internal/security/kerberos, their
+# Runs the tests that start MIT's KDC, which .ci/servers installs. Outside netio/kerberos, their
 # names must contain Kerberos, GSSAPI or KDC.
 kerberos:
 	ODRADEK_TEST_SERVERS=1 $(RACE) -count 1 $(KERBEROS)
 	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' \
-		$(filter-out $(KERBEROS)/ ./internal/testing/testserver/, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
+		$(filter-out $(KERBEROS)/ ./jepsen/testserver/, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
 
 # Runs three nodes with tiered topics through kill -9 and store outages for TIME, deletes their disks
 # and restores the cluster. Needs SeaweedFS. The nodes' logs stay in bin/_artifacts.
@@ -410,12 +409,12 @@ browser: binary
 site:
 	rm -rf bin/site && mkdir -p bin/site
 	GOOS=js GOARCH=wasm $(GO_BATCH) build -trimpath -ldflags '-s -w' -o bin/site/odradek.wasm \
-		./internal/lab/playground/wasm
+		./lab/playground/wasm
 	gzip -n bin/site/odradek.wasm
-	install -m 644 internal/lab/playground/site/static/* internal/lab/pagekit/*.js \
-		internal/lab/pagekit/*.css "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/site
+	install -m 644 lab/playground/site/static/* sim/page/pagekit/*.js \
+		sim/page/pagekit/*.css "$$($(GO) env GOROOT)/lib/wasm/wasm_exec.js" bin/site
 	sed "s/data-program-bytes=\"0/data-program-bytes=\"$$(wc -c < bin/site/odradek.wasm.gz)/" \
-		internal/lab/playground/site/static/index.html > bin/site/index.html
+		lab/playground/site/static/index.html > bin/site/index.html
 	@echo "bin/site: $$(cat bin/site/* | wc -c) bytes"
 
 # Runs the playground's browser tests on the static files.
@@ -465,7 +464,7 @@ platform: binary released-binary
 	@rm -rf bin/_platform; mkdir bin/_platform
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" .ci/unskipped $(GO) test \
-		./cmd/internal/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
+		./dev/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
 # through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
@@ -486,12 +485,12 @@ WITH_KAFKA = set -e; KAFKA_CLASSPATH="$${KAFKA_CLASSPATH:-$$(.ci/kafka)}"; expor
 # Replaces the nodes of an Apache Kafka cluster, version 3.9 to 4.4, under load and puts them back.
 # The kerberos case needs MIT's KDC.
 migration: binary
-	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -long migration -run '$(CASES)'
+	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" -long migration -run '$(CASES)'
 
 # The cases that `make conformance` skips without Kafka's jars, and those that then lack Java members.
 kafka-conformance: binary
-	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -kafka
-	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" \
+	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" -kafka
+	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" \
 		-run '^groups/(mixed|upgrade|kill-9)$$'
 
 # Checks the recorded results of Kafka's batch classes against those classes.
@@ -501,22 +500,22 @@ kafka-oracle:
 # Compares the Avro parser, printer and compatibility check with Apache Avro's Java library. Needs
 # Java and Maven. AVRO_FLAGS=-record rewrites the sample of its results that `go test` checks.
 avro-java:
-	mvn -q -B -f internal/schema/avro/testdata/java/pom.xml -DoutputDirectory="$(CURDIR)/bin/_avro" \
+	mvn -q -B -f schema/avro/testdata/java/pom.xml -DoutputDirectory="$(CURDIR)/bin/_avro" \
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
-	$(GO) test -count 1 -v -run '^TestJava$$' ./internal/schema/avro -jars "$(CURDIR)/bin/_avro" \
+	$(GO) test -count 1 -v -run '^TestJava$$' ./schema/avro -jars "$(CURDIR)/bin/_avro" \
 		$(AVRO_FLAGS)
 
 # Compares the JSON Schema parser with the libraries of Confluent's registry. Needs Java and Maven.
 jsonschema-java:
-	mvn -q -B -f internal/schema/jsonschema/testdata/java/pom.xml \
+	mvn -q -B -f schema/jsonschema/testdata/java/pom.xml \
 		-DoutputDirectory="$(CURDIR)/bin/_jsonschema" \
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
-	$(GO) test -count 1 -v -run '^TestJava$$' ./internal/schema/jsonschema \
+	$(GO) test -count 1 -v -run '^TestJava$$' ./schema/jsonschema \
 		-jars "$(CURDIR)/bin/_jsonschema"
 
 # Transfers BYTES of text between all clients with every codec.
 real-input:
-	$(GO) run ./cmd/conformance -long real-input -bytes $(BYTES)
+	$(GO) run ./dev/conformance -long real-input -bytes $(BYTES)
 # Measures recovery after kill -9 with 1,000 active partitions. The limit is 1 s plus 1 s per GiB
 # of journal. Data is written to the temporary directory, which should be on a disk.
 restart: binary
@@ -530,26 +529,26 @@ bench:
 # Measures Odradek against the Apache Kafka in CLASSPATH, and rewrites the table and the chart at the
 # top of docs/reference/measurements.md. Takes about an hour, on an otherwise idle machine.
 headline:
-	@$(GO) run ./cmd/headline -check -rows '$(ROWS)'
+	@$(GO) run ./dev/bench/headline -check -rows '$(ROWS)'
 	@$(MAKE) --no-print-directory binary
-	$(GO) run ./cmd/headline -rows '$(ROWS)' -dir '$(DIR)' -baseline '$(BASELINE)' \
+	$(GO) run ./dev/bench/headline -rows '$(ROWS)' -dir '$(DIR)' -baseline '$(BASELINE)' \
 		$(call flag,$(RESUME),-resume)
 
 # Rewrites that table and chart from docs/reference/headline.json.
 headline-render:
-	$(GO) run ./cmd/headline -render
+	$(GO) run ./dev/bench/headline -render
 
 # Regenerates docs/reference, checks links, symbols and commands in the docs, and prints the words
 # per page. Pages that need internal packages are the golden files of tests.
 docs:
 	$(GO) test -run '^Test[A-Za-z]*Reference(Page)?$$' ./cmd/odradek ./connect/internal/integration \
-		./internal/lab/scenario ./node/internal/metrics -rewrite
+		./lab/scenario ./node/internal/metrics -rewrite
 	$(GO) test -run '^TestDocumentedCommandsExist$$' ./cmd/odradek
-	$(GO) run ./cmd/docs
+	$(GO) run ./dev/docs
 
 # Reports the sizes of the stripped binaries, and of the archives that the compiler writes for our
 # packages, which predict the time of a build. If those jump, a generic type has probably become
-# reachable from many packages: see internal/base/opaque. Raise the limit for ordinary growth.
+# reachable from many packages: see core/base/opaque. Raise the limit for ordinary growth.
 ARCHIVES_MB_MAX := 560
 size:
 	@. .ci/env; $(GO) build -ldflags "-s -w" -o bin/stripped/ ./cmd/odradek ./cmd/odradekd
@@ -562,7 +561,7 @@ size:
 
 # Builds the release archives, Debian packages and container image in dist/.
 dist:
-	$(GO) run ./cmd/dist
+	$(GO) run ./dev/dist
 
 # Builds and tests the modules of docs/guides/embedding.md and docs/guides/streams.md outside the checkout.
 embedding:
@@ -574,7 +573,7 @@ smoke-seeds: binary
 	bin/odradek sim run --seeds 21-100
 
 smoke-clients: binary
-	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" \
+	$(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" \
 		-run '^(lines/.*/zstd|records/.*|admin/topics|groups/mixed)$$'
 
 smoke-applications: binary
@@ -591,15 +590,15 @@ smoke-postgres:
 
 smoke-s3:
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" LONG_TESTS= ODRADEK_TEST_SERVERS=1 .ci/unskipped $(GO) test \
-		-run 'TestSeaweedFSContract|TestTakeover' ./internal/tiered/objectstore ./connect/s3
+		-run 'TestSeaweedFSContract|TestTakeover' ./netio/objectstore ./connect/s3
 
 smoke-upgrade: binary released-binary
 	bin/odradek jepsen kill --nodes 3 --rounds 4 --groups 2 --transactions 2 \
 		--upgrade-from "$(RELEASED_BIN)"
 
-# cmd/ci runs two sequences of targets at once: tests that use real time in the foreground, and
+# dev/ci runs two sequences of targets at once: tests that use real time in the foreground, and
 # CPU-bound checks in the background, which also compiles what the foreground needs later.
-# cmd/ci/affected.go describes the inputs of the LONG targets.
+# dev/ci/affected.go describes the inputs of the LONG targets.
 STATIC          := api lint lint-js lint-python lint-workflows museum-check size
 SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade \
 	smoke-applications
@@ -617,7 +616,7 @@ BUDGETS := api=4 lint=12 lint-js=1 lint-python=1 lint-workflows=1 museum-check=1
 	platform=1 healing=1 applications=2 tutorial=1 explore=1 simtest=4
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))
-RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \
+RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./dev/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \
 	$(call flag,$(FAILED),-failed) $(call flag,$(LIST),-list) $(call flag,$(JSON),-json) \
 	$(if $(findstring i,$(firstword -$(MAKEFLAGS))),$(error omit -i: it would record failures as passes))
 

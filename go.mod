@@ -5,7 +5,7 @@ go 1.27.5
 // Java accepts certificates with a negative serial number, and some authorities have one.
 godebug x509negativeserial=1
 
-ignore ./node_modules
+ignore ./dev/node_modules
 
 require (
 	github.com/VictoriaMetrics/easyproto v1.2.0

@@ -8,10 +8,10 @@ import (
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/session"
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/core/peer"
 	"odradek/core/task"
 	"odradek/core/wire"
 )

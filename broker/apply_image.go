@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"odradek/broker/internal/cluster"
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing/ledger"
 )
 
 // enqueueImage queues an image to be applied in order.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"reflect"
 
-	"odradek/broker/internal/partitions"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/quota"
+	"odradek/replica/partitions"
 )
 
 // These methods let the simulator compare a shard's derived state with its sources. Call them

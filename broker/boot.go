@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"odradek/broker/internal/membership"
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

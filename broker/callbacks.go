@@ -2,13 +2,13 @@ package broker
 
 import (
 	"odradek/broker/internal/cluster"
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 // callbacks lets a component call the components that are constructed after it, which it cannot

@@ -7,11 +7,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/replica/storage"
 )
 
 // batchesOf returns the record count of each batch that a round writes to the coordinator's

@@ -3,10 +3,10 @@ package broker
 import (
 	"slices"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
+	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
+	"odradek/replica/storage"
 )
 
 // conditions collects the node's faults for DescribeLogDirs. It skips shards that have stopped

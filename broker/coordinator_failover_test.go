@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/replica"
 )
 

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The load models many small producers, each with several requests in flight.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // costlyBatch returns a gzip batch of about 400 KB, which decompresses to that plus zeros.

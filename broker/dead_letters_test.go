@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/access"
-	"odradek/broker/internal/share"
-	"odradek/broker/internal/storage"
+	"odradek/broker/internal/api/share"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // writeDeadLetters appends three compressed records to a new topic, deletes the first, and writes

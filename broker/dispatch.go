@@ -1,9 +1,9 @@
 package broker
 
 import (
-	"odradek/broker/internal/admin"
+	"odradek/broker/internal/api/admin"
+	"odradek/broker/internal/api/topology"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/topology"
 	"odradek/core/assert"
 	"odradek/core/wire"
 )

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // EachBatch starts at the current log start offset and visits each batch once.

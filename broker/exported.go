@@ -3,16 +3,16 @@ package broker
 import (
 	"errors"
 
+	"odradek/broker/internal/api/produce"
+	"odradek/broker/internal/api/transactions"
 	"odradek/broker/internal/cluster"
-	"odradek/broker/internal/lineage"
 	"odradek/broker/internal/membership"
-	"odradek/broker/internal/produce"
-	"odradek/broker/internal/replication"
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/transactions"
+	"odradek/controller/lineage"
+	"odradek/controller/snapshot"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
+	"odradek/core/shard"
+	"odradek/replica/replication"
 )
 
 // Names of trace events. Simulations use them to time faults.

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/persister"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // fullFetch requests the first partitions of the test topic.

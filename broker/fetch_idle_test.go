@@ -6,11 +6,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
+	"odradek/core/stats"
 	"odradek/core/wire"
 	"odradek/replica"
 )

@@ -3,8 +3,8 @@ package broker
 import (
 	"slices"
 
-	"odradek/broker/internal/snapshot"
 	"odradek/controller"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"odradek/core/journal/disktest"
-	"odradek/internal/storage/dirstate"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/dirstate"
+	"odradek/dev/testkit/suite"
 )
 
 type diskSet = map[string]*disktest.Disk

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/coordinators"
-	"odradek/broker/internal/partitions"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
@@ -21,6 +20,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/replica/partitions"
 )
 
 // newGroupNode returns a connection to a node that has an offsets topic. Setting *full makes writes

@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // allocatedOnShard returns the bytes that work allocates outside of worker threads.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"odradek/broker/coordinators"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/base/budget"
 	"odradek/replica"
 )
 

@@ -1,9 +1,9 @@
 package broker
 
 import (
-	"odradek/broker/internal/shard"
-	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/shard"
+	"odradek/core/stats"
 	"odradek/core/task"
 )
 

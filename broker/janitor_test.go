@@ -8,9 +8,9 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
+	"odradek/core/remote"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/simobjects"
 )
 
 // In both cases the bucket has a live topic that the metadata does not have as tiered, and the

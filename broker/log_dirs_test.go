@@ -10,16 +10,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/replica/storage"
 )
 
 // diskNode is a standalone node with eight partitions, whose disks a test rearranges between runs.

@@ -12,14 +12,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
+	"odradek/core/base/budget"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // complete sends a request, runs the node until it is idle, and decodes the response.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/controller/raft"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"

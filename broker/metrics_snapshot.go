@@ -3,8 +3,8 @@ package broker
 import (
 	"slices"
 
-	"odradek/broker/stats"
 	"odradek/core/metadata/config"
+	"odradek/core/stats"
 	"odradek/core/task"
 )
 

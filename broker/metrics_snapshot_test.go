@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/stats"
 	"odradek/core/metadata/config"
+	"odradek/core/stats"
 )
 
 func TestGroupMetricsPreferActiveGroups(t *testing.T) {

@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/storage"
-	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/replica/storage"
 )
 
 const (

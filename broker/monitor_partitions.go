@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/shard"
+	"odradek/replica/partitions"
 )
 
 // partitionWaits finds partitions whose high watermark is stuck or whose coordinator is slow to

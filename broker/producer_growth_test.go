@@ -10,12 +10,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/budget"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // wideProduce returns a request with the same batch for the first partitions of testTopic.

@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/wire"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // enqueueLeader queues an image that changes the leader of partition 0. It bypasses the metadata

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // apply commits records to the metadata log and waits until the shard has applied them.

@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/access"
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/persister"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/replica/partitions"
 )
 
 // runTask runs fn to completion, skipping the time in which the node is idle.

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // abortTimeout limits how long a failed startup tries to close the log directories, which can block

@@ -13,11 +13,11 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
 	"odradek/core/telemetry"
 	"odradek/core/wire"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // testNode is a single-shard node in a minimal environment. Tests pass request frames directly to

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/readable"
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
+	"odradek/core/base/readable"
 )
 
 // typoDistanceMax is the largest edit distance at which a setting is suggested for an unknown key.

@@ -8,8 +8,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/tiered/remote"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/remote"
 )
 
 // The controller records each loss that an operator accepts, so that applications can learn of it.

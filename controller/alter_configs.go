@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // AlterConfigs handles an AlterConfigs request, versions 0 to 2. The listed settings replace all of

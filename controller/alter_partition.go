@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
 )
 
 // AlterPartition handles an AlterPartition request, versions 2 to 3, in which a leader proposes a

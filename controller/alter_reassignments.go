@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/healing"
+	"odradek/core/protocol/healing"
 )
 
 // reassignmentMessageBytesMax limits the total size of the error messages in one response. Beyond

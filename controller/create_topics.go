@@ -10,9 +10,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/tiered/remote"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 )
 
 // CreateTopics handles a CreateTopics request, versions 2 to 7.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/order"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // repeatedConfigBytesMax limits the response bytes for repeated resources. A small request can name

@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 )
 
 // The election types of ElectLeaders (KIP-460).

@@ -3,10 +3,10 @@ package controller
 import (
 	"slices"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
 )
 
 // A partition whose ISR is smaller than min.insync.replicas rejects writes with acks=all. A replica

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -3,11 +3,11 @@ package controller
 import (
 	"slices"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
 )
 
 // A broker that is fenced or in controlled shutdown leads no partition. It also leaves every ISR,

@@ -12,7 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // setForGroups returns a request that sets one setting on each group.

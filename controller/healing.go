@@ -6,16 +6,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
-// This file has the rules that self-healing adds to other decisions; see broker/internal/healer.
+// This file has the rules that self-healing adds to other decisions; see controller/healer.
 
 // checkTarget validates the replicas of a reassignment. Kafka rejects a cordoned or unregistered
 // broker even if it only keeps its replica. That would prevent the repair of the other replicas, so

@@ -5,12 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
-	"odradek/internal/protocol/wiretag"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/wiretag"
 )
 
 // A broker reports its full and stalled log directories in its heartbeats. A replica in such a

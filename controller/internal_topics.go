@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // OffsetsTopicRequest returns the request that creates __consumer_offsets from the node's

@@ -9,7 +9,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // A request with too many records is rejected as a whole and writes none.

@@ -3,11 +3,11 @@ package controller
 import (
 	"slices"
 
+	"odradek/controller/ledger"
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
-	"odradek/internal/protocol/healing/ledger"
 )
 
 // A reassignment proceeds in steps, so that the ISR does not shrink meanwhile:

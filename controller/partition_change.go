@@ -3,11 +3,11 @@ package controller
 import (
 	"slices"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
-	"odradek/internal/protocol/variant"
+	"odradek/core/variant"
 )
 
 // partitionChange builds a PartitionChangeRecord from a target ISR and replica set. It follows

@@ -7,14 +7,14 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/placement"
+	"odradek/core/placement"
 )
 
 // scannedPartitionsMax is the cluster size up to which a request counts the existing leaders. In a
 // larger cluster, the scan would cost too much, and random choices are even enough.
 const scannedPartitionsMax = 2000
 
-// placer assigns the new partitions of one request to brokers. internal/placement has the rules.
+// placer assigns the new partitions of one request to brokers. core/placement has the rules.
 type placer struct {
 	view       View
 	candidates []placement.Candidate

@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // nearlyFullBroker is a View.Sizes.

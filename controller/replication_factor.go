@@ -3,13 +3,13 @@ package controller
 import (
 	"slices"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/core/protocol/statetopic"
 )
 
 // A replication factor that no client has chosen follows the cluster: a topic starts with as many

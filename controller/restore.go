@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 )
 
 // A restore from an object store needs three things that Kafka's API lacks, and requests them in

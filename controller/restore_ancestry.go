@@ -8,9 +8,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/protocol/wiretag"
-	"odradek/internal/tiered/remote"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/protocol/wiretag"
+	"odradek/core/remote"
 )
 
 // A topic's ancestors are a tagged field of its TopicRecord, which Apache Kafka and Odradek 0.4

@@ -12,9 +12,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/protocol/wiretag"
-	"odradek/internal/tiered/remote"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/protocol/wiretag"
+	"odradek/core/remote"
 )
 
 func (n *node) expectCreation(t *testing.T, q kmsg.CreateTopicsRequestTopic, want kafka.ErrorCode) {

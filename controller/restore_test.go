@@ -10,7 +10,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 )
 
 func TestRestoredCredentialKeepsItsKeys(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
 )
 
 // Sessions is the active controller's in-memory state of each broker: its last heartbeat and its

@@ -8,8 +8,8 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/tiered/remote"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 )
 
 // endedTopicsMax keeps config.RemoteStorageEndedTopics within the size of a config value.

@@ -12,7 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // featuresOf returns the features of "kafka", "odradek", or Odradek with a "store".

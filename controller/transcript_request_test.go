@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
+	"odradek/dev/testkit/script"
 )
 
 // resourceName returns the first argument, or "" if there is none. long:N stands for N letters.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // A transcript in testdata consists of blocks separated by blank lines. Each block is a request,

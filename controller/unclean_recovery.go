@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
 )
 
 // When the last member of the ISR and the ELR restarts uncleanly, no replica is known to have all

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

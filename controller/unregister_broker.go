@@ -3,9 +3,9 @@ package controller
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/lists"
 )
 
 // UnregisterBroker handles an UnregisterBroker request, version 0, which removes a permanently lost

@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/variant"
+	"odradek/core/variant"
 )
 
 // View is the input of a decision: a metadata image and the node's configuration.

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/walltime"
 )
 
 // A broker whose clock is wrong applies no retention, so its partitions get other leaders. It stays

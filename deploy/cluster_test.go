@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/jepsen/testserver"
+	"odradek/netio/loopback"
+	"odradek/netio/wait"
 )
 
 // cluster stands in for a container engine.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"os/exec"
 	"testing"
 
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/netio/loopback"
 )
 
 func TestConnectorAlerts(t *testing.T) {

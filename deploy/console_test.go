@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOnlyBrokersMatchTheirSelector(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/netio/loopback"
 )
 
 func TestAlertRules(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Packages up to 0.3 ran a standalone node on each machine before it could be configured.

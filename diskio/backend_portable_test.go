@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The portable backend watches no descriptor and does not distinguish cold pages.

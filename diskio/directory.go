@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
-	"odradek/internal/storage/volume"
+	"odradek/diskio/volume"
 )
 
 // Reactor is the event loop to which a Disk delivers completions. netio.Shard implements it.

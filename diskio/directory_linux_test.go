@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The test fills a 2 MiB tmpfs. It is skipped without permission to mount one.

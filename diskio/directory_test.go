@@ -17,7 +17,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // holdVariable is an environment variable that makes the test binary lock a directory instead of

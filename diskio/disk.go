@@ -16,7 +16,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/storage/volume"
+	"odradek/diskio/volume"
 )
 
 // vectorsMax is the maximum number of buffers that WriteVector passes to one system call.

@@ -24,7 +24,7 @@
 // # Hung file systems
 //
 // With Options.Guarded, a shard stops waiting for a call that does not return (runner.go), and
-// workers close its files. Package internal/storage/diskguard defines what happens to such a call.
+// workers close its files. Package core/env/diskguard defines what happens to such a call.
 // Without RWF_NOWAIT, ReadNow is one of them, and workers make all other reads (File.ReadsBlock).
 //
 // # Portable backend

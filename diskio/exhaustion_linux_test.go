@@ -18,7 +18,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/env/envtest"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // smallFileSystem reruns the test in a child process with its own mounts and limits. In the child,

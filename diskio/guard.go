@@ -4,9 +4,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
+	"odradek/core/env/diskguard"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/storage/diskguard"
 )
 
 // guardedDisk wraps a diskguard.Disk and adds the optional methods of the underlying Disk.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"odradek/core/env/diskguard"
+	"odradek/core/env/diskguard/guardtest"
 	"odradek/core/task"
-	"odradek/internal/storage/diskguard"
-	"odradek/internal/storage/diskguard/guardtest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // gate makes the next call of a runner hang until the open channel is closed.

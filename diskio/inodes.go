@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/storage/volume"
+	"odradek/diskio/volume"
 )
 
 // Like disk space (reserve.go), inodes have a reserve. It consists of empty, numbered files

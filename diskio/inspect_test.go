@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestInspectOmitsUnreadableDirectories(t *testing.T) {

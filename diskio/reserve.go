@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/storage/volume"
+	"odradek/diskio/volume"
 )
 
 // On a full disk, the node rejects new records, but must still be able to start, commit offsets and

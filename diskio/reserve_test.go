@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // allocatedReserve returns an allocated reserve without a monitor goroutine.

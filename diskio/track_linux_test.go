@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var trackedBytes = 16*pageBytes + 100

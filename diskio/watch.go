@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/storage/diskguard"
+	"odradek/core/env/diskguard"
 )
 
 // smallFileBytes is the size up to which a hole may not show in a file's number of blocks.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/netio"
 )
 

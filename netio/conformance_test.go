@@ -11,8 +11,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/env/envtest"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/diskio"
-	"odradek/internal/testing/suite"
 	"odradek/netio"
 )
 

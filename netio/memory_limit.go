@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/protocol/admission"
+	"odradek/core/env/admission"
 )
 
 // memoryWaitTimeout is how long the first connection in Shard.waitingForMemory waits for the

@@ -6,8 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // The test allocates and frees buffers of random sizes. Each buffer is marked with its number, and

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The test opens as many connections as it can, sends one request on each, and measures the memory

@@ -7,9 +7,9 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
+	"odradek/core/env/diskguard"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/storage/diskguard"
 )
 
 // Limits of the send path.

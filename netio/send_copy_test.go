@@ -8,8 +8,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/diskio"
-	"odradek/internal/testing/suite"
 )
 
 // hungFile is on a file system without non-blocking reads, which hangs until thawed is resolved.

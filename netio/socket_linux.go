@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/base/sendqueue"
+	"odradek/netio/internal/sendqueue"
 )
 
 // socket is the descriptor of a non-blocking TCP socket.

@@ -16,7 +16,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
-	"odradek/internal/base/sendqueue"
+	"odradek/netio/internal/sendqueue"
 )
 
 // copyBytes is the size of the buffer through which file ranges are sent.

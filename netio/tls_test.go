@@ -16,8 +16,8 @@ import (
 	"odradek/core/env/envtest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/diskio"
-	"odradek/internal/testing/suite"
 	"odradek/netio"
 	"odradek/netio/certs"
 )

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // socketPair is a group's listening socket and one connection to it.

@@ -10,7 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 // The dirs files prepare a node's log directories before the broker boots: they lock them, import

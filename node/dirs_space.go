@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/base/units"
 	"odradek/core/env"
 	"odradek/diskio"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // While startup waits for disk space, it checks the free space and logs a message at these

@@ -13,7 +13,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/diskio"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 func newSpaceWait(t *testing.T, lines *[]string) *spaceWait {

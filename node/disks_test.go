@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/storage/logdir"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/logdir"
 )
 
 func TestRecordsSurviveChangesOfLogDirs(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/broker"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 // Kafka 4.4 wrote the directory, with `kafka-storage format --add-scram`.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/sasl"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // This file loads and refreshes the JSON Web Key Sets that verify OAUTHBEARER tokens.

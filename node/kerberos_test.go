@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/security/kerberos"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
+	"odradek/netio/kerberos"
 )
 
 func TestKerberosClients(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
+	"odradek/dev/testkit/suite"
 	"odradek/node"
 )
 

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"odradek/broker"
+	"odradek/core/base/units"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/base/units"
-	"odradek/internal/telemetry/logging"
 	"odradek/netio"
+	"odradek/node/logging"
 )
 
 func (r *runner) openLog() {

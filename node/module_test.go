@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var externalModule = flag.Bool("external-module", false,

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/nodeopts"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
+	"odradek/node/nodeopts"
 )
 
 // Errors of Start, for use with errors.Is.

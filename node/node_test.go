@@ -19,10 +19,10 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/nodeopts"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/netio"
+	"odradek/netio/loopback"
+	"odradek/node/nodeopts"
 )
 
 // testConfig returns a configuration with a free port, a new directory and name=value settings.

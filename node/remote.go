@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/nodeopts"
-	"odradek/internal/storage/logdir"
-	"odradek/internal/tiered/objectstore"
+	"odradek/netio/objectstore"
+	"odradek/node/logdir"
+	"odradek/node/nodeopts"
 )
 
 // defaultStoreTimeout limits the check of the default store, which may be a hung network mount.

@@ -14,8 +14,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/nodeopts"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/nodeopts"
 )
 
 // startWithTask starts a node with two shards, and runs body in a task on the second.

@@ -12,11 +12,11 @@ import (
 	"odradek/broker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/base/memlimit"
-	"odradek/internal/nodeopts"
-	"odradek/internal/storage/logdir"
 	"odradek/netio"
 	"odradek/node/internal/join"
+	"odradek/node/logdir"
+	"odradek/node/memlimit"
+	"odradek/node/nodeopts"
 )
 
 // clusterIDAlphabet is URL-safe base64, in which Kafka writes IDs.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"syscall"
 
+	"odradek/core/base/budget"
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/budget"
-	"odradek/internal/base/units"
-	"odradek/internal/nodeopts"
-	"odradek/internal/storage/volume"
+	"odradek/diskio/volume"
+	"odradek/node/nodeopts"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/logging"
 )
 
 func hostWith(cpus, fileLimit, dirs int, volumeBytes int64) host {

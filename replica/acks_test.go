@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

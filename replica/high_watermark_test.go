@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // watermarkCase is the state of leader 1, which has appended 10 records and flushed 8 of them. Its

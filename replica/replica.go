@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/protocol/variant"
+	"odradek/core/variant"
 )
 
 // Replica is this broker's replica of a partition: its log and its role. Only the owning shard may

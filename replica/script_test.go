@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // The scripts in testdata drive a replica and its waiters. Each command is followed by its indented

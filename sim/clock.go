@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/walltime"
+	"odradek/core/protocol/walltime"
 )
 
 // MissetClock adds an error to the node's wall clock. Unlike after JumpClock, no time has passed,

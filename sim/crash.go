@@ -8,7 +8,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // pendingCrash is a crash that has been planned but has not happened yet. Most wait for a disk

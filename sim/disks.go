@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/internal/storage/diskguard"
+	"odradek/core/env/diskguard"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // LogDir is one of a node's disks as an entry of env.World.LogDirs.

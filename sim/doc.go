@@ -2,7 +2,7 @@
 // sharded nodes with a simulated network and disks, and injects faults chosen by a seed. The same
 // seed produces the same run, event for event.
 //
-// A World has an event queue (sim/schedule), a fault plan (sim/fault), a trace (sim/trace), a
+// A World has an event queue (sim/internal/schedule), a fault plan (sim/fault), a trace (sim/trace), a
 // network (sim/network) and one disk per node (sim/disk). A Node outlives its processes: after
 // kill -9, a power loss or Halt, it restarts on the same disk, possibly with a different shard
 // count.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // Effect is what a SecondEvent does.

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"odradek/core/env"
+	"odradek/core/env/diskguard"
+	"odradek/core/env/diskguard/guardtest"
 	"odradek/core/task"
-	"odradek/internal/storage/diskguard"
-	"odradek/internal/storage/diskguard/guardtest"
 	"odradek/sim/disk"
 )
 

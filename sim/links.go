@@ -5,7 +5,7 @@ import (
 
 	"odradek/sim/disk"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // Cut creates a network partition between two nodes, which lasts until Mend.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 	"odradek/sim/trace"
 )
 

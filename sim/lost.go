@@ -5,7 +5,7 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 const (

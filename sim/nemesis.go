@@ -10,7 +10,7 @@ import (
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // nemesis injects faults over time. Each fault kind has its own timeline of ticks. At each tick the

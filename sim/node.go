@@ -10,14 +10,14 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/telemetry/logging"
-	"odradek/internal/tiered/simobjects"
+	"odradek/node/logging"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/network"
-	"odradek/sim/schedule"
+	"odradek/sim/simobjects"
 )
 
 // Boot starts a program on one shard. It is called once per shard and process, outside any task, so

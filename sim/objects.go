@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
+	"odradek/sim/simobjects"
 )
 
 const (

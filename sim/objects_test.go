@@ -9,9 +9,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/tiered/objectstore/objecttest"
-	"odradek/internal/tiered/simobjects"
+	"odradek/netio/objectstore/objecttest"
 	"odradek/sim/fault"
+	"odradek/sim/simobjects"
 )
 
 // runWithBucket runs body in each process of a node, until it returns.

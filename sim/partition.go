@@ -7,7 +7,7 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // Single link cuts seldom produce the topologies in which nodes disagree about which peers are

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/core/order"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/trace"
 )
 

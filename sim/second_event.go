@@ -7,7 +7,7 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // SecondEvent is a fault at an exact step after a state transition. Many faulty steps are harmless

@@ -10,8 +10,8 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/network"
-	"odradek/sim/schedule"
 	"odradek/sim/trace"
 )
 

@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // The window after a state transition, in which a node has acted on new state that is not yet

@@ -8,8 +8,8 @@ import (
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/internal/directed"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/network"
-	"odradek/sim/schedule"
 	"odradek/sim/trace"
 )
 

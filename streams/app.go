@@ -14,8 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"

@@ -1,6 +1,6 @@
 package streams
 
-import "odradek/internal/client/manifest"
+import "odradek/client/manifest"
 
 // ErrIncompatible is wrapped by the error of [App.Run] if the topology or its topics have changed
 // in a way that would give wrong results, or that requires other instances to stop first. The error

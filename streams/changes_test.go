@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

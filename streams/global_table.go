@@ -1,7 +1,7 @@
 package streams
 
 import (
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/table"

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
+	"odradek/netio/wait"
 	"odradek/streams/internal/engine"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/replica"
 )

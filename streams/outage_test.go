@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )

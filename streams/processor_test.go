@@ -13,7 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/store"
 )

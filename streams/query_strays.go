@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // strayInterval is the time between two reads of the manifest's topic.

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
+	"odradek/client/manifest"
 	"odradek/streams/internal/flow"
 )
 

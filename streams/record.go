@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/flow"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestSuccessorInheritsTheIdentity(t *testing.T) {

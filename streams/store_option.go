@@ -3,7 +3,7 @@ package streams
 import (
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/table"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
+	"odradek/dev/testkit/golden"
 	"odradek/streams"
 )
 

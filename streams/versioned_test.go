@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/streamstest"

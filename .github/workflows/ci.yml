@@ -72,7 +72,7 @@ jobs:
           go-version-file: go.mod
           cache-dependency-path: |
             go.sum
-            tools.sum
+            dev/tools.sum
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/base/budget"
+	"odradek/core/base/opaque"
 	"odradek/core/coordinator"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
-	"odradek/internal/base/opaque"
-	"odradek/internal/protocol/walltime"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

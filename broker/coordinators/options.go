@@ -3,11 +3,11 @@ package coordinators
 import (
 	"time"
 
+	"odradek/core/base/budget"
 	"odradek/core/batch"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 	"odradek/replica"
 
 	"github.com/twmb/franz-go/pkg/kmsg"

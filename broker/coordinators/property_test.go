@@ -11,7 +11,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // TestRandomOperations interleaves requests, flushes, failures and leader changes at random. The

@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/budget"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 )
 
 // slowCounter is a counter with the optional interfaces. Each request takes a whole time slice.

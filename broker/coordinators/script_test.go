@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/task"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the scripts in testdata. A command is either a list of requests to the counter

@@ -4,8 +4,8 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
 )
 
 // origin is the cause of a step.

@@ -2,8 +2,8 @@ package coordinators
 
 import (
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/shadowlog"
 	"odradek/core/kafka"
-	"odradek/internal/storage/shadowlog"
 )
 
 // The budget of reloads, in units of about one replayed record.

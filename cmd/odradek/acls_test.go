@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
 )
 
 func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {

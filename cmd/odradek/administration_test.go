@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // eventually repeats a command until its output matches a pattern.

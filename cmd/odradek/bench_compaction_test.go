@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The benchmark finishes with one record per key and deletes its topics.

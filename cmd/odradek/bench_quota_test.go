@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The benchmark measures each of its three phases, and then deletes its topics and its quota.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Every transaction that the benchmark counts is committed with all its records.

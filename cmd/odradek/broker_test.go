@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
+	"odradek/netio/loopback"
 )
 
 // TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestLeftoverThrottleIsReportedAndRemoved(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema/registry/registrytest"
 )
 
 func TestStatusShowsARunAndItsAdviceWorks(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // expectWith runs a command in an environment, and matches its output.

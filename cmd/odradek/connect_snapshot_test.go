@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
 )
 
 func TestConnectSnapshotReachesARun(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/script"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/script"
+	"odradek/dev/testkit/suite"
 )
 
 // startConnect starts an `odradek connect` command against b.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/testing/suite"
+	"odradek/client/rawfetch"
+	"odradek/dev/testkit/suite"
 )
 
 // The range ends with an aborted record, whose marker follows the last stable offset.

@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // confirmAfter runs a command on a terminal, and the lines in meanwhile at its prompt. The

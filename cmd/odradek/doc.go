@@ -13,7 +13,7 @@
 //	selection             topics, partitions, positions and configs named on the command line
 //	spellings             the names that Kafka's tools and rpk use
 //
-// Operations that other front ends need belong in odradek/internal/admin.
+// Operations that other front ends need belong in odradek/client/admin.
 //
 // Commands write only data to stdout, prompt only on a terminal, and report what they changed. The
 // exit status is 0 on success, 1 on failure, 2 for a usage error and 130 after an interrupt.

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/cmd/internal/cli"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 const sampleDir = "testdata/kafka/sample-0"

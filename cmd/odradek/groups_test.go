@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // groupConsumer runs `odradek consume --group` in the test process.

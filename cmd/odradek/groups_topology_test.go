@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin"
+	"odradek/dev/testkit/suite"
 )
 
 func TestDescribeTopology(t *testing.T) {

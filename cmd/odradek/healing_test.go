@@ -9,8 +9,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // startHealingNode starts a cluster node whose healer does not depend on the host's disk usage.

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // followHealthWarning awaits a warning of a healthy cluster, runs the commands of its hint, and
@@ -40,7 +40,7 @@ func (b *testBroker) expectNoHealthWarning(t *testing.T) {
 	}
 }
 
-// Remedy: internal/admin/empty_brokers.go: cluster balance
+// Remedy: client/admin/empty_brokers.go: cluster balance
 func TestHealthReportsAnEmptyBroker(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -57,8 +57,8 @@ func TestHealthReportsAnEmptyBroker(t *testing.T) {
 	b.followHealthWarning(t, "broker 2 has no replicas")
 }
 
-// Remedy: internal/admin/voter_warnings.go: features upgrade
-// Remedy: internal/admin/voter_warnings.go: voters add
+// Remedy: client/admin/voter_warnings.go: features upgrade
+// Remedy: client/admin/voter_warnings.go: voters add
 func TestHealthReportsTooFewVoters(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -89,7 +89,7 @@ func TestHealthReportsTooFewVoters(t *testing.T) {
 	}
 }
 
-// Remedy: internal/admin/voter_warnings.go: cluster remove
+// Remedy: client/admin/voter_warnings.go: cluster remove
 func TestHealthAdvisesOnAnUnregisteredVoter(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -10,8 +10,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
+	"odradek/netio/loopback"
 	"odradek/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestMoveBetweenLogDirs(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func removeMatching(t *testing.T, pattern string) {
@@ -21,8 +21,8 @@ func removeMatching(t *testing.T, pattern string) {
 
 // The test runs the command that the broker's error and the health report name.
 //
-// Remedy: broker/internal/storage/bucket.go: cluster recover
-// Remedy: internal/admin/lost_logs.go: cluster recover
+// Remedy: replica/storage/bucket.go: cluster recover
+// Remedy: client/admin/lost_logs.go: cluster recover
 func TestRecoverStartsLostPartitionsEmpty(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // schemaSite is a cluster with a registry and the topic orders.

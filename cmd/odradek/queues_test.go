@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // A worker runs two jobs at a time, and one job blocks until the test writes to a FIFO. The worker

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The quorum is dynamic, so no setting lists its voters.

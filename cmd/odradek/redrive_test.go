@@ -17,10 +17,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin/queue"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // redriveFixture is a broker with the queue q, whose topic jobs has two partitions.

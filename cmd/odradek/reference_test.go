@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/core/assert/golden"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/suite"
 )
 
 // TestCommandsReference checks that docs/reference/commands has an index, and a page with the full

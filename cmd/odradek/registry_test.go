@@ -22,7 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	serversasl "odradek/core/sasl"
-	"odradek/internal/testing/loopback"
+	"odradek/netio/loopback"
 )
 
 const registryAnnounced = `Schema registry: (\S+)`

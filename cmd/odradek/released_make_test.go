@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 var releasedProgram = flag.String("released", "", "regenerate testdata/released with this "+

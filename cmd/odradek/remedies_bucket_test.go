@@ -17,8 +17,8 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
+	"odradek/dev/testkit/suite"
 )
 
 // awaitAdvice awaits a line of the log that matches message and recommends a command. It returns
@@ -99,10 +99,10 @@ func backUp(t *testing.T, dir string) (restore func()) {
 	}
 }
 
-// Remedy: broker/internal/janitor/owner.go: remote claim
-// Remedy: broker/internal/janitor/owner.go: remote restore
-// Remedy: broker/internal/tiering/problems.go: remote claim
-// Remedy: broker/internal/tiering/problems.go: remote restore
+// Remedy: controller/janitor/owner.go: remote claim
+// Remedy: controller/janitor/owner.go: remote restore
+// Remedy: replica/tiering/problems.go: remote claim
+// Remedy: replica/tiering/problems.go: remote restore
 func TestRemediesForTheStoreOfAnotherCluster(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -142,8 +142,8 @@ func TestRemediesForTheStoreOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// Remedy: broker/internal/janitor/janitor.go: remote purge
-// Remedy: broker/internal/janitor/janitor.go: remote restore
+// Remedy: controller/janitor/janitor.go: remote purge
+// Remedy: controller/janitor/janitor.go: remote restore
 func TestRemediesForTopicsThatTheMetadataHasLost(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -174,7 +174,7 @@ func TestRemediesForTopicsThatTheMetadataHasLost(t *testing.T) {
 	}
 }
 
-// Remedy: broker/internal/janitor/directory.go: remote restore
+// Remedy: controller/janitor/directory.go: remote restore
 func TestRemedyForATopicThatAnotherClusterHasRestored(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -198,7 +198,7 @@ func TestRemedyForATopicThatAnotherClusterHasRestored(t *testing.T) {
 
 // The node and the store return to a backup, except for the topic's objects.
 //
-// Remedy: broker/internal/janitor/directory.go: remote claim
+// Remedy: controller/janitor/directory.go: remote claim
 func TestRemedyForATopicOfALaterGeneration(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -223,8 +223,8 @@ func TestRemedyForATopicOfALaterGeneration(t *testing.T) {
 	b.expectLines(t, "odradek consume events", "^a\nb\nc\nd\n$")
 }
 
-// Remedy: broker/internal/janitor/in_use.go: configs alter
-// Remedy: broker/internal/tiering/problems.go: remote repair
+// Remedy: controller/janitor/in_use.go: configs alter
+// Remedy: replica/tiering/problems.go: remote repair
 func TestRemediesForALostStore(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -259,7 +259,7 @@ func startDiverged(t *testing.T) *testBroker {
 	return b
 }
 
-// Remedy: broker/internal/tiering/problems.go: remote repair
+// Remedy: replica/tiering/problems.go: remote repair
 func TestRemedyThatKeepsTheHistoryOfTheStore(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -273,7 +273,7 @@ func TestRemedyThatKeepsTheHistoryOfTheStore(t *testing.T) {
 
 // The test does not enable tiering again, because uploads start only minutes after a purge.
 //
-// Remedy: broker/internal/tiering/problems.go: remote purge
+// Remedy: replica/tiering/problems.go: remote purge
 func TestRemedyThatKeepsTheLocalHistory(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -313,8 +313,8 @@ func startFillableBucket(t *testing.T, full *atomic.Bool) []string {
 
 // The topic is deleted after the store has filled up, so the controller cannot mark it as deleted.
 //
-// Remedy: broker/internal/janitor/failure.go: remote purge
-// Remedy: broker/internal/tiering/problems.go: remote purge
+// Remedy: controller/janitor/failure.go: remote purge
+// Remedy: replica/tiering/problems.go: remote purge
 func TestRemedyForAFullStore(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // awaitHealthHint waits until the health report has a finding, and returns the hint that follows.
@@ -78,10 +78,10 @@ func (b *testBroker) startObserver(t *testing.T, id, quorum string, flags ...str
 	return node
 }
 
-// Remedy: broker/internal/healer/history.go: cluster healing mode
-// Remedy: broker/internal/healer/obstacles.go: cluster healing include
-// Remedy: broker/internal/healer/obstacles.go: cluster drain
-// Remedy: internal/admin/healing.go: cluster remove
+// Remedy: controller/healer/history.go: cluster healing mode
+// Remedy: controller/healer/obstacles.go: cluster healing include
+// Remedy: controller/healer/obstacles.go: cluster drain
+// Remedy: client/admin/healing.go: cluster remove
 func TestRemediesForALostBroker(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -108,8 +108,8 @@ func TestRemediesForALostBroker(t *testing.T) {
 	b.eventually(t, "odradek cluster health --json", `"healthy":true`)
 }
 
-// Remedy: internal/admin/racks.go: cluster balance
-// Remedy: broker/internal/healer/obstacles.go: cluster healing unpin
+// Remedy: client/admin/racks.go: cluster balance
+// Remedy: controller/healer/obstacles.go: cluster healing unpin
 func TestRemediesForExposedRacks(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -136,7 +136,7 @@ func TestRemediesForExposedRacks(t *testing.T) {
 
 // The registration has the features of Apache Kafka, and stays behind when its broker is gone.
 //
-// Remedy: broker/internal/healer/obstacles.go: cluster remove
+// Remedy: controller/healer/obstacles.go: cluster remove
 func TestRemedyForALostBrokerWithoutAHealer(t *testing.T) {
 	t.Parallel()
 	b, quorum := startVoter(t)
@@ -194,8 +194,8 @@ func startThreeVoters(t *testing.T, isStatic bool) (nodes []*testBroker, flags [
 
 // The lost voter has a replica that no other broker can take.
 //
-// Remedy: broker/internal/healer/obstacles.go: features upgrade
-// Remedy: broker/internal/healer/obstacles.go: cluster remove
+// Remedy: controller/healer/obstacles.go: features upgrade
+// Remedy: controller/healer/obstacles.go: cluster remove
 func TestRemedyForALostVoter(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

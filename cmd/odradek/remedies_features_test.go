@@ -15,7 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/wire"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Only a later version can enable a feature that this one lacks, or disable it again. The test

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
-// Remedy: broker/internal/partitions/open_transactions.go: transactions abort
+// Remedy: replica/partitions/open_transactions.go: transactions abort
 func TestRemedyForATransactionWithoutACoordinator(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -28,7 +28,7 @@ func TestRemedyForATransactionWithoutACoordinator(t *testing.T) {
 	b.expectLines(t, "odradek consume orders --committed", "^before\nafter\n$")
 }
 
-// Remedy: broker/internal/replication/repair.go: delete-records
+// Remedy: replica/replication/repair.go: delete-records
 func TestRemedyForACorruptBatchWithoutAReplica(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -49,7 +49,7 @@ func TestRemedyForACorruptBatchWithoutAReplica(t *testing.T) {
 	})
 }
 
-// Remedy: broker/internal/replication/repair.go: remote restore
+// Remedy: replica/replication/repair.go: remote restore
 func TestRemediesForAnUnusableLogWithoutAReplica(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -89,7 +89,7 @@ func (b *testBroker) createOn(t *testing.T, brokers, topic, flags string) {
 // The last in-sync replica has lost the disk of two logs, and has an old copy of one of them on
 // another disk. A replica outside the ISR has survived.
 //
-// Remedy: broker/internal/storage/offline.go: leaders elect
+// Remedy: replica/storage/offline.go: leaders elect
 // Remedy: controller/accept_loss.go: leaders elect
 func TestRemediesThatElectASurvivingReplica(t *testing.T) {
 	suite.LongOnly(t)
@@ -125,7 +125,7 @@ func TestRemediesThatElectASurvivingReplica(t *testing.T) {
 	b.expectLines(t, "odradek consume copied", "^pw\nlater\n$", "odradek consume tiered", "^pw\n$")
 }
 
-// Remedy: broker/internal/partitions/compaction.go: cluster drain
+// Remedy: replica/partitions/compaction.go: cluster drain
 func TestRemedyForTombstonesThatAReplicaHolds(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

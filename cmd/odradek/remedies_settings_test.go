@@ -10,9 +10,9 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // refusedStart returns the output of a node that must fail to start.
@@ -75,7 +75,7 @@ func TestRemedyForACordonOfAMovedDirectory(t *testing.T) {
 	}
 }
 
-// Remedy: internal/storage/logdir/initialize.go: init
+// Remedy: node/logdir/initialize.go: init
 // Remedy: broker/internal/membership/unmounted.go: init
 func TestRemediesForEmptyDirectories(t *testing.T) {
 	t.Parallel()
@@ -100,7 +100,7 @@ func TestRemediesForEmptyDirectories(t *testing.T) {
 	suite.Must(os.Stat(filepath.Join(second, "meta.properties")))
 }
 
-// Remedy: internal/admin/acls.go: features upgrade
+// Remedy: client/admin/acls.go: features upgrade
 func TestRemedyForAnACLWithACIDRRange(t *testing.T) {
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())

@@ -19,15 +19,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const moduleRoot = "../.."
 
 // adviceSources matches the source files of a broker's errors and of the health report.
 var adviceSources = regexp.MustCompile(`^((broker|controller|core|replica|node|netio|diskio)/.*` +
-	`|internal/(base|nodeopts|placement|protocol|security|storage|telemetry)/.*` +
-	`|internal/admin/[^/]*` +
+	`|client/(admin|saslcheck)/[^/]*` +
 	`|cmd/internal/serve/.*` +
 	`|cmd/odradek/internal/(cluster/health|console/overview)[^/]*)\.go$`)
 

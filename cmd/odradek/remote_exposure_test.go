@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 func TestRecordsThatAreOnlyLocalAreShown(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // startTieredBroker returns a broker whose topic "events" has 3 records, which are only remote.

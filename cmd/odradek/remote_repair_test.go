@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var repairChanges = []guardedChange{
@@ -31,7 +31,7 @@ func TestConsumersPassARepairedGap(t *testing.T) {
 		"odradek remote repair events", `^$`)
 }
 
-// Remedy: broker/internal/storage/bucket.go: remote restore
+// Remedy: replica/storage/bucket.go: remote restore
 func TestAStandaloneNodeRecoversLostPartitions(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

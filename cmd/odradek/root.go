@@ -22,7 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/spellings"
 	"odradek/cmd/odradek/internal/storage"
 	"odradek/cmd/odradek/internal/topics"
-	"odradek/internal/base/version"
+	"odradek/node/version"
 )
 
 // The groups of commands in the root's help.

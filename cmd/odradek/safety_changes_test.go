@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var nodeChanges = []guardedChange{

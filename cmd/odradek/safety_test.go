@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // harmless lists the commands that need no safety.Guard, by reason.

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/schema"
-	schemaclient "odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/script"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/script"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	schemaclient "odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // TestSchemaScripts is like TestAgainstBroker, with a registry. API stands for the flag that

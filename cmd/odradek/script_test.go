@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the commands in testdata/*.txt and compares their output. "$ odradek ARGS" runs

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestExploreContinuesItsCorpus(t *testing.T) {

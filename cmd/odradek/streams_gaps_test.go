@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
 	"odradek/streams"
 )
 

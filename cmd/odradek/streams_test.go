@@ -10,8 +10,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
 	"odradek/streams"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestPreviewsOfATieredTopic(t *testing.T) {

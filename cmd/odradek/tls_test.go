@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestCommandsWithTLS(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // startDegradedCluster starts a two-node cluster and stops the second node. It returns the first

@@ -20,7 +20,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"

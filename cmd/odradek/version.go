@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/version"
+	"odradek/node/version"
 )
 
 func versionCommand(c *cli.Console) *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // packagesMax leaves the broker some room to grow. The standard library is about half of it.
@@ -15,8 +15,7 @@ const packagesMax = 500
 // unwanted are the packages, with those below them, that a broker does not need.
 var unwanted = []string{
 	"odradek/cmd/odradek", "odradek/connect", "odradek/jepsen", "odradek/sim", "odradek/streams",
-	"odradek/internal/admin", "odradek/internal/lab", "odradek/internal/schema",
-	"odradek/internal/testing", "odradek/internal/client/gateway",
+	"odradek/schema", "odradek/lab", "odradek/dev", "odradek/client/admin", "odradek/client/gateway",
 	"github.com/twmb/franz-go/pkg/kgo", "github.com/twmb/franz-go/pkg/kadm", "testing",
 }
 

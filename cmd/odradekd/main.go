@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/serve"
-	"odradek/internal/base/version"
+	"odradek/node/version"
 )
 
 func main() {

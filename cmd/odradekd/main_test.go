@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/version"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/version"
 )
 
 // TestMain lets the tests run the test binary as odradekd.

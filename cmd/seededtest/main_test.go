@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var seededRuntime = flag.Bool("seeded-runtime", false, "build and test the seeded runtime")

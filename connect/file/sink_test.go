@@ -12,7 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // fixture runs a sink for one partition, in which each record's value equals its offset.

@@ -16,7 +16,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // openSink opens a sink that may reach only server. The text "URL" in settings is replaced by the

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/client/gateway/franz"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/extension"
 	"odradek/connect/internal/transform"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // commitInterval is how often progress is committed during a long Write to a slow endpoint. It

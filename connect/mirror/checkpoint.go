@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // checkpointer is a task of the Checkpoint connector. It works in rounds, and handles a few groups

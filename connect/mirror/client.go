@@ -13,12 +13,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/clientconfig"
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/clientconfig"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/security/kerberos"
 	"odradek/netio/certs"
+	"odradek/netio/kerberos"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway/franz"
+	"odradek/client/rawfetch"
+	"odradek/core/protocol/ancestry"
 )
 
 const (

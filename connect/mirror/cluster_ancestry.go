@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // refreshAncestry reads the ancestry of topics, and marks those whose ID has changed meanwhile.

@@ -15,10 +15,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/client/rawfetch"
+	"odradek/core/protocol/ancestry"
+	"odradek/netio/wait"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
-	"odradek/internal/schema/serde"
+	"odradek/netio/wait"
+	"odradek/schema/serde"
 )
 
 // mapDelay allows a mirror to write its offset map after its first records.

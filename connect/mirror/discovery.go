@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/rawfetch"
 	"odradek/connect"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawfetch"
+	"odradek/netio/wait"
 )
 
 // retryDelayMax bounds the backoff for partitions that cannot be started yet.

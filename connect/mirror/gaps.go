@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 // The target keeps a deleted key forever if compaction removes the tombstone before it is copied. A

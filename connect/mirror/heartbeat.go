@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const heartbeatTopic = "heartbeats"

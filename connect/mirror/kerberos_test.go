@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
 	"odradek/node/nodetest"
 )
 

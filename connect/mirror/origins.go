@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/internal/protocol/originheader"
-	"odradek/internal/schema"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/core/protocol/originheader"
+	"odradek/schema"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 // integerBytes is the size of a big-endian int64. From 1<<24 on, it appears to have a schema ID.

@@ -13,7 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/mirror"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/netio/certs"
 	"odradek/node/nodetest"
 )

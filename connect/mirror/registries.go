@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 )
 
 // registryReader holds the versions in a schema registry's topic. The zero value has read nothing.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // schemaCatalog indexes the records of a schema registry's topic, so that a mirror can compare what

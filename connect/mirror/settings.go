@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 )
 
 const (

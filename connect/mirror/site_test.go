@@ -22,8 +22,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror"
 	"odradek/connect/worker"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
 	"odradek/node/nodetest"
 )
 

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawfetch"
+	"odradek/client/truncation"
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/client/truncation"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawfetch"
 	"odradek/connect"
-	"odradek/internal/client/rawfetch"
 )
 
 // targetCheckInterval is the age at which a check of a target log is repeated before more is

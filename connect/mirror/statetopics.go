@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 )
 
 // targetStateTopics returns the reason for each topic that is not copied because its mirror would

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 )
 
 // topicSettings copies the settings that source topics override, and their retention.

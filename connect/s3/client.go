@@ -16,7 +16,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/s3client"
+	"odradek/netio/objectstore/s3client"
 )
 
 // responseTimeout bounds the wait for a response once its request has been sent.

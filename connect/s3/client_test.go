@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/client/s3client"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/objectstore/s3client"
 )
 
 func TestInvalidSettings(t *testing.T) {

@@ -2,7 +2,7 @@ package s3
 
 import (
 	"odradek/connect"
-	"odradek/internal/client/s3client"
+	"odradek/netio/objectstore/s3client"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestFieldsKeysHeadersAndTombstones(t *testing.T) {

@@ -30,8 +30,8 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 // seaweed is a real S3 server (SeaweedFS). If it is nil, each test uses a fake.

@@ -15,8 +15,8 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
 	"odradek/node/nodetest"
 )
 

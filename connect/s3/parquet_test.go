@@ -14,7 +14,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"odradek/connect/data"
-	"odradek/core/assert/golden"
+	"odradek/dev/testkit/golden"
 )
 
 var keep = flag.String("keep", "", "a directory that receives the Parquet files, for other readers")

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 func (f *fixture) limitToPrefix() string {

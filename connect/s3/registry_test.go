@@ -21,11 +21,11 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres"
 	"odradek/connect/worker"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 	"odradek/node/nodetest"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // deployment is PostgreSQL, a broker and a schema registry, with connectors that run until the test

@@ -13,7 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func expectError(t *testing.T, err error, halt bool, text string) {

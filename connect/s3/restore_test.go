@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // restoreTopic restores the topic up to end a day later, with a commit of partition 0.

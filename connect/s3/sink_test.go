@@ -15,7 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestRotation(t *testing.T) {

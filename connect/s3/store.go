@@ -17,7 +17,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"odradek/internal/client/s3client"
+	"odradek/netio/objectstore/s3client"
 )
 
 const (

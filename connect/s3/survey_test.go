@@ -10,7 +10,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // archive runs a sink until partition 0 is archived up to end.

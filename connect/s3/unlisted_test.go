@@ -9,7 +9,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // gapWorker has found the offsets before end to be deleted.

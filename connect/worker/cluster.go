@@ -11,12 +11,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
+	"odradek/netio/wait"
 )
 
 const (

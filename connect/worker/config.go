@@ -14,10 +14,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
-	"odradek/internal/client/connectapi"
 )
 
 // Config configures a worker. Plugins and ClientOptions are required.

@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const shards = 4

@@ -16,10 +16,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

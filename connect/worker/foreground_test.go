@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func (f *fixture) runConnector(text string, progress func(Progress)) process {

@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOnlyMovedTasksRestart(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // endangered returns a config whose source halts once for each time that danger is set.

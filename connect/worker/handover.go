@@ -3,9 +3,9 @@ package worker
 import (
 	"context"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
 )
 
 // A handover moves a connector between foreground runs and workers.

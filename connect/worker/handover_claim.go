@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // runSuffix turns the name of a worker group into that of the corresponding group of runs.

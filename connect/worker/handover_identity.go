@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // RecordDestination stores a source's destination beside its offsets, where it outlives a deleted

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 const offsetReadTimeout = 10 * time.Second

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
 )
 
 // A source that a claim has left without offsets halts if a source of its name has written to the

@@ -7,7 +7,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestASourceThatMovesToAnUnrelatedGroupHalts(t *testing.T) {

@@ -7,12 +7,12 @@ import (
 	"io/fs"
 	"os"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // move moves the offsets from a peer in which the connector has no tasks.

@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func scrape(m *Metrics) string {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestLifecycle(t *testing.T) {

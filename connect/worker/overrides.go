@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/connect"
-	"odradek/internal/client/gateway/franz"
 )
 
 // checkBootstrapOverrides halts a connector whose clients are directed to another cluster. It only

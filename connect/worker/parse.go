@@ -10,12 +10,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/connectapi"
 )
 
 const (

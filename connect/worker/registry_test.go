@@ -14,10 +14,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // registryFixture is a worker whose schema registry a test can replace.

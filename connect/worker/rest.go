@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/client/gateway/franz"
+	"odradek/client/gateway/franz"
 )
 
 // API configures the REST API. The zero value serves plain HTTP on a loopback address.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 // rootLogger is the worker's only logger.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/connectapi"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

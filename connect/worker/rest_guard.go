@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 // The limits of REST requests.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/connectapi"
 )
 
 const hidden = connectapi.Hidden

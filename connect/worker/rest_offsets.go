@@ -3,8 +3,8 @@ package worker
 import (
 	"net/http"
 
+	"odradek/client/connectapi"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/connectapi"
 )
 
 type offsetList struct {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/connectapi"
 )
 
 // settingGroup is the group of all effective settings. Web consoles build their forms by group.

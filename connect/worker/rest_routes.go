@@ -13,10 +13,10 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/connectapi"
 )
 
 // kafkaVersion is the Kafka release whose API is served. Clients use it to decide which features to

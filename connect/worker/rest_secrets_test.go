@@ -8,9 +8,9 @@ import (
 	"sync"
 	"testing"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // carelessPlugin returns a plugin that quotes its secrets in errors. A task whose step setting is

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"odradek/internal/client/connectapi"
-	"odradek/internal/security/saslcheck"
+	"odradek/client/connectapi"
+	"odradek/client/saslcheck"
 )
 
 const (

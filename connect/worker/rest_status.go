@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"odradek/client/connectapi"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/connectapi"
 )
 
 const unknownConnector = "Unknown connector: %s"

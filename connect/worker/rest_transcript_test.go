@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"odradek/connect/file"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // TestKafkaTranscript replays the requests in testdata/kafka.txt, which records the responses of

@@ -8,10 +8,10 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // identify sets Task.Deployment, and stores it for the time after a restore.

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/client/connectapi"
 )
 
 // This file resolves config providers within allow lists, and collects the resolved values

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 func TestResolveStaysWithinTheAllowLists(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
+	"odradek/netio/wait"
 )
 
 // The keys of a sink's offsets in the REST API.

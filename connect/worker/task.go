@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/gateway/franz"
 )
 
 // The files task*.go run the deterministic loops of package task in production: against a real

@@ -13,7 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

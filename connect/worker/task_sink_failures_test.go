@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
 	"odradek/node/nodetest"
 )
 

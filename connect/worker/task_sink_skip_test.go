@@ -12,14 +12,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/connectapi"
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/file"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/ancestry"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

@@ -6,10 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

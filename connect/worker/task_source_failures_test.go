@@ -10,11 +10,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

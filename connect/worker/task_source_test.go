@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

@@ -6,13 +6,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"odradek/client/connectapi"
+	"odradek/client/gateway/franz"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/client/gateway/franz"
 )
 
 // Worker is a member of a group that shares connectors and their tasks.

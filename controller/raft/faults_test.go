@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 )
 
 // The actions in this file are shared by the enumerations and the random tests.

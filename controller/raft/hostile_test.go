@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

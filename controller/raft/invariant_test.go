@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 
 	"pgregory.net/rapid"
 )

@@ -6,7 +6,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/protocol/variant"
+	"odradek/core/variant"
 )
 
 // State is the election state that a node must persist.

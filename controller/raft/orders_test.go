@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 )
 
 // scenario is a situation of a quorum, by default of three voters. The setup runs without choices;

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the scripts in testdata, which are transcripts of the protocol. The transcript

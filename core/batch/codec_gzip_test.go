@@ -7,7 +7,7 @@ import (
 	"io"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The library inflates in assembly, so the standard library is an independent reference. A small

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/batch"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"

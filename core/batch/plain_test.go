@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 
 	"github.com/pierrec/lz4/v4"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/snappy"

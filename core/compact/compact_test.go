@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -9,7 +9,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/compact"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // Each script in testdata builds a log and compacts it. The log is printed after each pass. The

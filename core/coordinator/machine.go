@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/walltime"
+	"odradek/core/protocol/walltime"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

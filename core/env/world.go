@@ -3,7 +3,7 @@ package env
 import (
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/protocol/variant"
+	"odradek/core/variant"
 )
 
 // World is the environment of one shard, passed to it at startup. Only the shard's thread may use

@@ -8,7 +8,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestBaseIsReadOneStateAtATime(t *testing.T) {

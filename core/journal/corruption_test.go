@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/assert/golden"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/golden"
 )
 
 // ending is how a journal's run ends.

@@ -14,8 +14,8 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

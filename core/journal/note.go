@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
 )
 
 // The note file records that a run's journals are needed, because they may hold the only copy of

@@ -10,7 +10,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // checkpointsPerCommit appends to 100 logs in turn, and returns the number of checkpoints after

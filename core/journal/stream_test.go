@@ -8,7 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // A crash in any turn leaves all of a streamed State or none, and all once it is committed.

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log/internal/segment"
-	"odradek/internal/protocol/walltime"
+	"odradek/core/protocol/walltime"
 )
 
 // A segment's age counts from its newest timestamp. While that is in the future, it counts from the

@@ -16,8 +16,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

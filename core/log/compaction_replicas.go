@@ -8,7 +8,7 @@ import (
 // replication tracks what compaction has removed, so that no replica misses a tombstone or a
 // transaction marker. It is not persisted: after a restart the log assumes that a tombstone may
 // have been removed at any offset below its end. The protocol that uses it is in
-// broker/internal/replication.
+// replica/replication.
 type replication struct {
 	expiredEnd, compactedEnd kafka.Offset
 	// held is set if a pass kept expired tombstones or markers because a replica may still need them.

@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // withReplicatedLog runs a test on a replicated log with delete.retention.ms=0, so the second

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/assert/golden"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/suite"
 )
 
 // compacted returns the configuration of a compacted topic with small segments.

@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // corruptible is a replicated log of 12 batches of 3 records, in leader epochs 1 to 3.

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/walltime"
+	"odradek/core/protocol/walltime"
 )
 
 // Special results of RetentionDeadline and CompactionDeadline.

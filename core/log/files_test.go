@@ -15,7 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // filesTest is a log with two segments and every kind of file. Its timestamps repeat and decrease,

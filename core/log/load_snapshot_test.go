@@ -12,7 +12,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const snapshotFile = "orders-0/00000000000000000002.snapshot"

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Concurrent lookups by timestamp find records in highly compressed batches, also after a recovery.

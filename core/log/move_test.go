@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // movingLog is a log that moves back and forth between two disks while it changes.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // scarceDisk records the peak of open log files, and can be out of descriptors or inodes.

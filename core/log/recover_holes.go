@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
-	"odradek/internal/storage/logholes"
+	"odradek/core/log/logholes"
 )
 
 // checkComplete fails if a log without a State has lost records. It compares the scanned segments

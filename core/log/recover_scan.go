@@ -19,7 +19,7 @@ import (
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
-	"odradek/internal/storage/logholes"
+	"odradek/core/log/logholes"
 )
 
 // readDirectories matches the entries of the log directory to logs.

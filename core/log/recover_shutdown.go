@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/base/textsum"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -14,7 +15,6 @@ import (
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/textfile"
-	"odradek/internal/storage/textsum"
 )
 
 // ErrForeign means that the files contradict what the node has recorded about them. Another program

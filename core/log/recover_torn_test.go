@@ -10,7 +10,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const shutdownMarker, savedStates = ".kafka_cleanshutdown", "odradek.log-states"

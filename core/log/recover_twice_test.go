@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Recovery reads the journal twice. If the second read lacks an entry that the first returned, the

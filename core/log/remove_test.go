@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Remove does not wait for a checkpoint to sync the log's files, of which there may be thousands.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // A batch that is appended during Close must be synced to its segment too, because a clean shutdown

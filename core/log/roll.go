@@ -9,7 +9,7 @@ import (
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
-	"odradek/internal/protocol/walltime"
+	"odradek/core/protocol/walltime"
 )
 
 // pendingSnapshot is a producer snapshot that has not been written yet.

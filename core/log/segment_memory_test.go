@@ -7,7 +7,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestSegmentMemoryMatchesTheHeap(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
@@ -15,7 +16,6 @@ import (
 	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
 )
 
 // Left is the information about a log that a shutdown saves outside the log's directory.

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
 )
 
 // A log without a State, such as one that an operator has moved, would start at its first segment,

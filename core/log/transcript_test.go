@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
 	"odradek/core/batch"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/dev/testkit/golden"
 )
 
 // transcript records the disk operations of a test.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // An upload does not need the files that can be rebuilt, and the scrub replaces them.

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // bufferModel holds the batches that a property test has appended to its logs, one record each.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/order"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

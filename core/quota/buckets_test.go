@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestTheBoundResetsNoQuota(t *testing.T) {

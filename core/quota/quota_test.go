@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

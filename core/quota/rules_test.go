@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func (r *Rules) replace(old, next *record.ClientQuotaRecord) bool {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // record is the model of one offset.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs one command per line, and writes its result after "=>". Offset ranges are

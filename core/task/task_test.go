@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 func kafkaVersion(version int16) string { return fmt.Sprintf("v%d", version) }

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // produceAsKmsg converts a parsed request to kmsg's type.

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/requestfuzz"
+	"odradek/sim/requestfuzz"
 )
 
 // fillRandom recursively sets every field of a kmsg struct, except Version, to a random value.

@@ -4,7 +4,7 @@ import "odradek/core/acl"
 
 // Rights lists the permissions that an API requires if an authorizer is configured: for each
 // resource type, the operation required on the resources in the request, or 0. Package
-// broker/authorize enforces them. Source: Kafka, KafkaApis and ControllerApis.
+// broker/internal/authorize enforces them. Source: Kafka, KafkaApis and ControllerApis.
 type Rights struct {
 	Cluster, TransactionalID, Group, Topic acl.Operation
 	// Instead, if not 0, is an alternative: a caller that may perform this operation on the cluster

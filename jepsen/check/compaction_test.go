@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // giveKey assigns one of four keys to the batch's last record, and sometimes makes it a tombstone.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Flipping any bit of a long value changes its hash.

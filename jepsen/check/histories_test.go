@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
+	"odradek/dev/testkit/golden"
 )
 
 const historiesFile = "testdata/histories.txt"

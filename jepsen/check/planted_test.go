@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // planted maps each check's name to a mutation that makes a legal history violate that check. A

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 
 	"pgregory.net/rapid"
 )

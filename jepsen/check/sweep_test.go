@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // modelInput and modelOutput describe an operation to Porcupine.

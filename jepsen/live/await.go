@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // awaitFullISR waits until every node reports that all brokers are live and all ISRs are full.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/testing/loopback"
+	"odradek/netio/loopback"
 )
 
 // cluster holds the broker processes of a run.

@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/loopback"
 	"odradek/jepsen/check"
+	"odradek/netio/loopback"
+	"odradek/netio/wait"
 )
 
 var diskFaults = flag.String("disk-faults", "",

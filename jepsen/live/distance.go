@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/testing/loopback"
+	"odradek/netio/loopback"
 )
 
 const (

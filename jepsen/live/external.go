@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/process"
+	"odradek/jepsen/testserver"
 )
 
 // This file runs the brokers of Kill.External. A foreign broker is one that is not Odradek. It may

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/lab/history/historytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
+	"odradek/jepsen/history/checker"
+	"odradek/jepsen/history/historytest"
 )
 
 // wrapped returns a test of a script that does not exec the broker.

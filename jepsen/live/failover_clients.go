@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // Client names a client library and its settings.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
+	"odradek/netio/wait"
 )
 
 var smallDisk = flag.String("small-disk", "",

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
 	"odradek/jepsen/check/groups"
+	"odradek/netio/wait"
 )
 
 const (

@@ -17,11 +17,11 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/wait"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
+	"odradek/netio/wait"
 )
 
 // healingPoll is the interval between the requests that observe the healer.

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
 )
 
 const (

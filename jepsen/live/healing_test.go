@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/core/batch"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/suite"
+	"odradek/core/placement"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // upgradeRecords is the number of records in the topic of the upgrade tests.

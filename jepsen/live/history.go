@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/checker"
 	"odradek/jepsen/check"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/checker"
 )
 
 // salvageTimeout limits the final reads of a run that has failed or was interrupted, in addition to

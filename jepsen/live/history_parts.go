@@ -5,9 +5,9 @@ import (
 	"iter"
 
 	"odradek/core/kafka"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/checker"
 	"odradek/jepsen/check"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/checker"
 )
 
 // logParts is the number of groups of partitions that are checked separately.

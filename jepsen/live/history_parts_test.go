@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
+	"odradek/jepsen/history/checker"
 )
 
 func TestCheckingInPartsCoversEveryPartition(t *testing.T) {

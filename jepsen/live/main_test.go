@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // brokerBinary builds the broker on its first call and returns the path.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 // ownerOf returns the process among pids that holds the other end of a loopback connection, or 0.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
+	"odradek/netio/wait"
 )
 
 var (

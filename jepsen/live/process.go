@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/process"
+	"odradek/jepsen/testserver"
+	"odradek/netio/loopback"
 )
 
 const (

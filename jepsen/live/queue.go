@@ -18,8 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
+	"odradek/netio/wait"
 )
 
 const (

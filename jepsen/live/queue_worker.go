@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 // jobScript processes a job. On success it appends the job to the ledger, whose path is $0.

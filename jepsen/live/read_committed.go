@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/truncation"
 	"odradek/core/kafka"
-	"odradek/internal/client/truncation"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
 )

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/lab/history"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/groups"
 	"odradek/jepsen/check/transactions"
+	"odradek/jepsen/history"
 )
 
 // recorder collects the history of a run. It is safe for concurrent use.

@@ -5,7 +5,7 @@ import (
 	"net"
 	"sync"
 
-	"odradek/internal/testing/loopback"
+	"odradek/netio/loopback"
 )
 
 // outage is a way in which a storeRelay fails.

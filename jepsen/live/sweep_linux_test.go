@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/sweep"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/lab/player/clients/ledger"
+	"odradek/lab/sweep"
 )
 
 var (

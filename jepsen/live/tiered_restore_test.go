@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
+	"odradek/netio/wait"
 )
 
 const (

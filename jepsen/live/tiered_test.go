@@ -20,11 +20,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
+	"odradek/jepsen/testserver"
+	"odradek/netio/loopback"
+	"odradek/netio/wait"
 )
 
 var tieredTime = flag.Duration("tiered-time", 10*time.Second,

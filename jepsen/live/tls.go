@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"odradek/internal/testing/loopback"
+	"odradek/netio/loopback"
 )
 
 // StartTLSCluster is like StartCluster, but each node also has the listener of Member.TLS, for

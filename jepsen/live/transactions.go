@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
+	"odradek/netio/wait"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

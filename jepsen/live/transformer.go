@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/truncation"
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/truncation"
 	"odradek/jepsen/check"
+	"odradek/netio/wait"
 )
 
 // transformsMax limits the records that a transformer consumes in one transaction.

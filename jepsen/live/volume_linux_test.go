@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
+	"odradek/netio/wait"
 )
 
 const (

@@ -178,7 +178,7 @@ func Recorded(name string) (string, error) {
 	content, err := kafkaFiles.ReadFile("testdata/kafka/" + name + ".txt")
 	if err != nil {
 		return "", fmt.Errorf("script %s has no Apache Kafka transcript; record one with `go run "+
-			"./cmd/oracle record`", name)
+			"./dev/oracle record`", name)
 	}
 	return string(content), nil
 }

@@ -3,7 +3,7 @@
 // or machine are replaced by stable names. Kafka's transcripts are stored in testdata/kafka, and
 // those of any other broker can be compared with them line by line.
 //
-// Run executes a script over a Transport: a real network (cmd/oracle) or the simulated one. The
+// Run executes a script over a Transport: a real network (dev/oracle) or the simulated one. The
 // package uses no goroutines, clock or network itself, and leaves all waiting to the transport. It
 // never uses the broker's codecs, which could mask a bug: kmsg encodes requests and responses, and
 // the package has its own record batch codec.
@@ -45,23 +45,23 @@
 //
 // After changing a script, start a fresh Apache Kafka 4.4 with Settings and run
 //
-//	go run ./cmd/oracle record --bootstrap 127.0.0.1:9092
+//	go run ./dev/oracle record --bootstrap 127.0.0.1:9092
 //
 // The "cluster-" scripts need three fresh nodes with a static voter set. Their connection "active"
 // goes to the active controller, and "standby" to another controller.
 //
-//	go run ./cmd/oracle record --bootstrap HOST:PORT --controllers HOST:PORT,HOST:PORT,HOST:PORT
+//	go run ./dev/oracle record --bootstrap HOST:PORT --controllers HOST:PORT,HOST:PORT,HOST:PORT
 //
 // The "secure-" scripts need one node that also has SecureSettings:
 //
-//	go run ./cmd/oracle record --secure --bootstrap 127.0.0.1:9092
+//	go run ./dev/oracle record --secure --bootstrap 127.0.0.1:9092
 //
 // The "tiered-" scripts need one node that also has TieredSettings and tiered-kafka.properties,
 // which names two jars for its class path:
 //
-//	go run ./cmd/oracle record --tiered --bootstrap 127.0.0.1:9092
+//	go run ./dev/oracle record --tiered --bootstrap 127.0.0.1:9092
 //
-// Review the diff, and note unexpected behavior in surprises.md. `go run ./cmd/oracle compare`
+// Review the diff, and note unexpected behavior in surprises.md. `go run ./dev/oracle compare`
 // reports where another broker differs. The tests of sim/oracle compare Odradek in the simulator.
 // A new Odradek cluster has a lower metadata.version than Kafka, and some scripts raise it. Compare
 // "apiversions" before them, and "cluster-controllers" after "cluster-admin", as a full run does.

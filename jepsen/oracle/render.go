@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/wiretag"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/wiretag"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

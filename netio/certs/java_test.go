@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestStoresThatKafkaReads(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func contents(path string) string { return string(suite.Must(os.ReadFile(path))) }

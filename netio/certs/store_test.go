@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func newAuthority() *Issued { return suite.Must(NewAuthority("ca", time.Now().Add(time.Hour))) }

@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"odradek/core/env"
-	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/node"
+	"odradek/node/nodeopts"
 )
 
 // journalFileBytes is the journal file size for test nodes, an eighth of the broker's default. A

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"odradek/core/order"
-	"odradek/internal/lab/history"
 	"odradek/jepsen/check"
+	"odradek/jepsen/history"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/trace"

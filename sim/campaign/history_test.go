@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"testing"
 
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/lab/history/historytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/history/checker"
+	"odradek/jepsen/history/historytest"
 	"odradek/sim/campaign"
 	"odradek/sim/campaign/internal/shape"
 )

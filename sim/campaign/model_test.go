@@ -3,7 +3,7 @@ package campaign_test
 import (
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"

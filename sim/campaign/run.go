@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"odradek/core/task"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
@@ -16,6 +15,7 @@ import (
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/storage"
 	"odradek/sim/chance"
+	"odradek/sim/invariants"
 )
 
 // Run is one run in progress: the harness and the components that use it.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"

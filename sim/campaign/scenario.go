@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
 	"odradek/core/order"
-	"odradek/internal/base/units"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"

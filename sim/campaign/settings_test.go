@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/campaign"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/sim/chance"
 
 	"pgregory.net/rapid"

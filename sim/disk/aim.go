@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // countedCrash is a crash scheduled for the nth disk operation.

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/trace"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // flushRetry is how often the flusher tries again while the device is stalled or a file is busy.

@@ -7,7 +7,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // abandonAfter is how long a shard waits for a hung call before it abandons the call and continues.

@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/trace"
 )
 

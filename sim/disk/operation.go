@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // action is the type of an operation.

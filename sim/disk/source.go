@@ -3,7 +3,7 @@ package disk
 import (
 	"odradek/core/kafka"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // PinRange marks a range as queued for sending. Truncate must not remove it.

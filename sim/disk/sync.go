@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // freeze snapshots the dirty pages and marks them clean. A sync calls it at its start, and persists

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/internal/storage/diskguard"
+	"odradek/core/env/diskguard"
 	"odradek/sim/fault"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/sim/fault"
 
 	"github.com/google/go-cmp/cmp"

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
+	"odradek/client/gateway/calls"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/client/gateway/calls"
 )
 
 // visitTimeout is how long a background task waits at a Point for the gateway's task. It then skips

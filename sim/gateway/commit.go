@@ -3,8 +3,8 @@ package gateway
 import (
 	"errors"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/calls"
+	"odradek/client/gateway"
+	"odradek/client/gateway/calls"
 )
 
 var errClosed = errors.New("producer is closed")

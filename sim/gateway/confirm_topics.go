@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/calls"
+	"odradek/client/gateway"
+	"odradek/client/gateway/calls"
 )
 
 // ConfirmTopics asks all reachable brokers for the named topics, or without names for those of

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"testing"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/gatewaytest"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/gatewaytest"
 	simgateway "odradek/sim/gateway"
 	"odradek/sim/testbed"
 )

@@ -1,8 +1,8 @@
-// Package gateway implements internal/client/gateway in the simulator, on the connections of
+// Package gateway implements client/gateway in the simulator, on the connections of
 // sim/client. It passes the same contract test as the production implementation.
 //
 // Administration, commits and group membership are production's code, from package
-// internal/client/gateway/calls. This package routes their requests as kgo does, and has its own
+// client/gateway/calls. This package routes their requests as kgo does, and has its own
 // producer and reader.
 //
 // It uses the classic group protocol and transaction version 2 (KIP-890). Heartbeats, fetches and

@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 )
 
 // fetchWait is the maximum wait time of a Fetch. The first fetch of a newly assigned partition may

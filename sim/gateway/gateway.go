@@ -4,10 +4,10 @@ import (
 	"log/slog"
 	"time"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/calls"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/calls"
 	"odradek/sim/client"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
-	"odradek/internal/client/gateway"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 )
 
 // The key types of FindCoordinator.

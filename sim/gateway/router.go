@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/calls"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/calls"
+	"odradek/netio/wait"
 	"odradek/sim/client"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway/calls"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/client/gateway/calls"
 	"odradek/sim/client"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 	simgateway "odradek/sim/gateway"
 	"odradek/sim/testbed"
 )

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // A link with a bandwidth limit carries one segment of each stream at a time, and streams that send

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/env/diskguard"
 	"odradek/core/kafka"
-	"odradek/internal/storage/diskguard"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // source is the interface that simulated files implement in addition to env.File.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // connectTimeout is how long the kernel tries to connect. Linux gives up after six SYN

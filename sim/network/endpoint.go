@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // state is an endpoint's lifecycle state.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/env/admission"
 	"odradek/core/kafka"
-	"odradek/internal/protocol/admission"
 	"odradek/sim/internal/disturbance"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // Intercept calls sent whenever a program sends data, which it takes for the start of a frame. The

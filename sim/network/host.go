@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/sim/fault"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 	"odradek/sim/trace"
 )
 

@@ -8,7 +8,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // Config sets the network's speed.

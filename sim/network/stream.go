@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
-	"odradek/sim/schedule"
+	"odradek/sim/internal/schedule"
 )
 
 // segment is in-flight data, or the end of the stream.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/model/frames"
 	"odradek/sim/oracle"
 )

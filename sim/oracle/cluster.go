@@ -4,10 +4,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
 )
 

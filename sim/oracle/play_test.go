@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim/oracle"
 )

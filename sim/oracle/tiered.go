@@ -4,12 +4,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
-	"odradek/internal/tiered/simobjects"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // PlayTiered is like Play for the scripts that need tiered storage.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
 	"odradek/sim/story"
 )
 

@@ -1,7 +1,7 @@
 // Package page renders a recorded run as a self-contained HTML timeline with one lane per node,
 // which can be zoomed, panned and searched, and a view of one partition's replicas at the cursor.
 //
-// Write combines page.html, the style sheets, the run as JSON, the modules of internal/lab/pagekit,
+// Write combines page.html, the style sheets, the run as JSON, the modules of sim/page/pagekit,
 // and these:
 //
 //	model.js       events, time index and search

@@ -12,8 +12,8 @@ import (
 	"regexp"
 	"strings"
 
-	"odradek/internal/lab/pagekit"
 	"odradek/sim"
+	"odradek/sim/page/pagekit"
 	"odradek/sim/story"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/story"

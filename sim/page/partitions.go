@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
 	"odradek/sim/story"
 	"odradek/sim/trace"
 )

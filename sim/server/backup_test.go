@@ -13,14 +13,14 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/storage/dirstate"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 const testWindow = 6 * time.Second

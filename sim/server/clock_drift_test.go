@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
 	"odradek/sim/server"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/walltime"
 	"odradek/sim/server"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
 	"odradek/sim"
 	"odradek/sim/server"
 )

@@ -17,8 +17,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/cluster"
 	"odradek/sim/server"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/simkit/cluster"
+	"odradek/sim/cluster"
 )
 
 // An operator copies a directory while its node runs, and again after a clean shutdown. The second

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/logaudit"
 	"odradek/sim"
+	"odradek/sim/logaudit"
 	"odradek/sim/server"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/disk"
 )

@@ -17,10 +17,10 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
+	"odradek/sim/cluster"
 	"odradek/sim/server"
 )
 

@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/replica"
 	"odradek/sim/client"
 	"odradek/sim/server"

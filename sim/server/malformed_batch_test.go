@@ -14,9 +14,9 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 const headerValidation = config.CompressedBatchValidation + "=header"

@@ -13,8 +13,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/cluster"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )

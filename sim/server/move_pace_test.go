@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // Nothing else wakes the new replica's fetch, which could wait for replica.fetch.wait.max.ms.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/broker"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/peer"
 	"odradek/core/sasl"
 	"odradek/core/task"
 	"odradek/sim"

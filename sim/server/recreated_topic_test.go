@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )

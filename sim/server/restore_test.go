@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/admin/restore"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/restore"
 	"odradek/sim/client"
 	"odradek/sim/internal/restorelink"
 )

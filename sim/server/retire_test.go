@@ -15,9 +15,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )

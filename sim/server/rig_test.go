@@ -13,12 +13,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
+	"odradek/sim/cluster"
 	"odradek/sim/disk"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
 )
 

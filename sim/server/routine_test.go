@@ -10,8 +10,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 

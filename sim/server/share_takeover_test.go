@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 )
 

@@ -13,12 +13,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
 	"odradek/replica"
 	"odradek/sim/client"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // tieredSet is a replicaSet whose topic is tiered. Each record gets its own segment.

@@ -10,19 +10,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/tiered"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // operatorLink implements tiered.RepairCluster.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/simobjects"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/simobjects"
 )
 
 func TestRemoteReadsOfOneRecordAreSmall(t *testing.T) {

@@ -16,12 +16,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // archiveShape describes an archive. Its sizes, and those of records, chunks, segments and fetches,

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/admin/tiered"
 	"odradek/core/env"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
+	"odradek/dev/testkit/suite"
 )
 
 func verifyPartition(t *task.Task, p *tiered.RepairPartition) (tiered.Verdict, error) {

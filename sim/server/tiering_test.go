@@ -11,9 +11,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 func TestANodeWithoutAStoreCannotServeTieredTopics(t *testing.T) {

@@ -13,12 +13,12 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/simobjects"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // replicaSet is a cluster of three brokers with one partition, driven step by step. With dedicated

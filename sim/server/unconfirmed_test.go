@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 )
 

@@ -12,8 +12,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/client"
+	"odradek/sim/simobjects"
 )
 
 // badIndexDisk fails the reads of transaction indexes until one is written, as a bad sector does.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/lab"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/apprun"
 )
 
 // service is a consumer group of the topic "in". The zero value of each field is correct.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 	"odradek/sim/simtest/internal/control"
 )
 

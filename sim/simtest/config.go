@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"odradek/internal/base/units"
-	"odradek/internal/lab"
+	"odradek/core/base/units"
+	"odradek/sim/apprun"
 )
 
 const seedVariable = "ODRADEK_SEED"

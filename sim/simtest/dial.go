@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun/bridge"
 )
 
 // refusalTime is the minimum duration of a refused dial. A client that retries without a backoff

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 var (

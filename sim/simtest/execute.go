@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // execute is one run, inside its bubble. It calls progress whenever the cluster advances.

@@ -6,8 +6,8 @@ import (
 	"net"
 	"sync/atomic"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // App is the main function of an application. Each call is one process: it creates its own clients

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/units"
-	"odradek/internal/lab"
+	"odradek/core/base/units"
+	"odradek/sim/apprun"
 )
 
 // shrinkRunsMax limits the runs that search for a shorter script.

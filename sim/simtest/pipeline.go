@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/core/batch"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // checkedApp is the name of a Pipeline's application.

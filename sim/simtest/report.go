@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 // report writes the timeline of a run that did not pass, and returns the message for it.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // failingOutput runs body as the current test of another process, where it must fail. It returns

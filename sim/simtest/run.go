@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // Run calls test once for each seed, with a new cluster. At the first seed that does not pass, it

@@ -12,9 +12,9 @@ import (
 	"time"
 	"weak"
 
-	"odradek/internal/lab"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
+	"odradek/sim/apprun"
 )
 
 // once is one run on one broker.

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
-	"odradek/internal/lab"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/apprun"
 )
 
 var faultless = Config{Seeds: 1, Nodes: 1, Faults: "none"}

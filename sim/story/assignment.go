@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"strings"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

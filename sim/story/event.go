@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
 	"odradek/sim/internal/directed"
 	"odradek/sim/trace"
 )

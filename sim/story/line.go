@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
 	"odradek/sim/fault"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
-	"odradek/internal/base/lists"
 	"odradek/sim/trace"
 )
 

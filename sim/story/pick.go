@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/readable"
 	"odradek/sim"
 	"odradek/sim/trace"
 )

@@ -7,10 +7,10 @@ import (
 	"reflect"
 	"strings"
 
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
 )
 
 // Messages are summarised by field name, following Kafka's message definitions. A message is a tree

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // compacted is a key of Report.Reached. It counts the calls of Reread that found records removed

@@ -1,7 +1,7 @@
 package testbed
 
 import (
-	"odradek/internal/simkit/cluster"
+	"odradek/sim/cluster"
 	"odradek/sim/server"
 )
 

@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/chance"
+	"odradek/sim/cluster"
 	"odradek/sim/fault"
 	simgateway "odradek/sim/gateway"
+	"odradek/sim/invariants"
 	"odradek/sim/trace"
 )
 

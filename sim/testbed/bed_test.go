@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/sim"
 	"odradek/sim/testbed"
 )

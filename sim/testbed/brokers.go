@@ -7,14 +7,14 @@ import (
 	"strings"
 
 	"odradek/broker"
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/gateway"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/tiered/simobjects"
+	"odradek/sim/cluster"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 func (b *Bed) startBrokers() {

@@ -8,19 +8,19 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/admin/restore"
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/restore"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/client"
+	"odradek/sim/cluster"
 	"odradek/sim/fault"
 	"odradek/sim/internal/restorelink"
+	"odradek/sim/simobjects"
 )
 
 // With Config.Tiered, state topics are uploaded every uploadInterval, and others within lossWindow.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 	simgateway "odradek/sim/gateway"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 	"odradek/sim"
 	simgateway "odradek/sim/gateway"
 )

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Records are sequences of records by partition.

@@ -3,9 +3,9 @@ package testbed
 import (
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
 	simgateway "odradek/sim/gateway"
 )
 

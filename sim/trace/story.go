@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/base/readable"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/readable"
 )
 
 // storyMax is the number of recent notes kept. The cause of a failure is usually recent.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 	"odradek/sim/internal/directed"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/sim/trace"
 
 	"pgregory.net/rapid"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/jepsen/live/streamkill"
 	"odradek/node/nodetest"
 	"odradek/streams"

@@ -9,8 +9,8 @@ import (
 
 	library "github.com/twmb/avro"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/avro"
+	"odradek/schema"
+	"odradek/schema/avro"
 )
 
 // Avro returns a codec for values of an Avro schema. It resolves each writer's schema to this one.

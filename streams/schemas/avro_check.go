@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/avro"
+	"odradek/schema"
+	"odradek/schema/avro"
 )
 
 // checkFields returns an error unless a Go type has exactly the fields of a schema. The library

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"odradek/internal/schema/avro"
+	"odradek/schema/avro"
 )
 
 func hasMaps(t *avro.Type, seen map[*avro.Type]bool) bool {

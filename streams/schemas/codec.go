@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/contract"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"
 )

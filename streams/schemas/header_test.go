@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/serde"
 	"odradek/streams"
 	"odradek/streams/schemas"
 	"odradek/streams/streamstest"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"odradek/internal/schema"
+	"odradek/schema"
 	"odradek/streams/internal/flow"
 )
 

@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/registry"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/registry"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

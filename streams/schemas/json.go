@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/jsonschema"
+	"odradek/schema"
+	"odradek/schema/jsonschema"
 	"odradek/streams/internal/flow"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"odradek/internal/client/manifest"
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/protobuf"
-	"odradek/internal/schema/serde"
+	"odradek/client/manifest"
+	"odradek/schema"
+	"odradek/schema/contract"
+	"odradek/schema/protobuf"
+	"odradek/schema/serde"
 	"odradek/streams"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
 	"odradek/streams/streamstest"

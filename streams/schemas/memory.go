@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/registry"
+	"odradek/schema"
+	"odradek/schema/registry"
 )
 
 // InMemory returns an empty registry for tests. It follows the rules of a real one at the level

@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 	"odradek/streams"
 	"odradek/streams/internal/flow"
 	"odradek/streams/schemas"

@@ -1,6 +1,6 @@
 package schemas
 
-import "odradek/internal/schema"
+import "odradek/schema"
 
 // Option is a setting of a codec.
 type Option func(*options)

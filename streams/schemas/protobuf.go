@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 )
 
 // Protobuf returns a codec for a generated message type, such as *orderpb.Order. Its schema is the

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/protobuf"
+	"odradek/schema/serde"
 )
 
 func describe(t *testing.T, text string, imports ...schema.Import) protoreflect.MessageDescriptor {

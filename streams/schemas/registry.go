@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/netio/wait"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 const timeoutDefault = 5 * time.Second

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 func TestChangedMeaningOfAnID(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/contract"
 )
 
 func TestCodecsDoNotSkipRules(t *testing.T) {

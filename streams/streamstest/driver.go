@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/flow"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/units"
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
+	"odradek/core/base/units"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/graph"

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/broker/authorize"
-	"odradek/broker/internal/shard"
+	"odradek/broker/internal/authorize"
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/shard"
 )
 
 // Cluster is the part of cluster.Manager that this package uses.

@@ -6,10 +6,10 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/wiretag"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/wiretag"
-	"odradek/internal/storage/dirstate"
 )
 
 // DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.

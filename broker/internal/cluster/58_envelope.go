@@ -6,12 +6,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/protocol/wiretag"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/protocol/wiretag"
 )
 
 // decodedBytesPerRecord converts the length of a message into a size for shard.Context.Compute.

@@ -5,18 +5,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/healer"
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/snapshot"
 	"odradek/controller"
+	"odradek/controller/healer"
+	"odradek/controller/ledger"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/walltime"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing/ledger"
-	"odradek/internal/protocol/walltime"
 )
 
 // activeController handles metadata changes on shard 0 of the quorum leader. Package controller

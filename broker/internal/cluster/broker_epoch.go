@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/nodefile"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

@@ -3,11 +3,11 @@ package cluster
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/quota"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
 )

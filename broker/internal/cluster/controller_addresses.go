@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
 )
 
 // address is a controller listener in wiretag.Controllers.

@@ -7,10 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/access"
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/core/peer"
 	"odradek/core/task"
 )
 

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"odradek/broker/internal/healer"
-	"odradek/broker/internal/snapshot"
 	"odradek/controller"
+	"odradek/controller/healer"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"

@@ -3,10 +3,10 @@ package cluster
 import (
 	"slices"
 
-	"odradek/broker/internal/storage"
 	"odradek/controller"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // recordFailedDir removes a failed log directory from the registration of a standalone node, so

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"odradek/broker/internal/dial"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

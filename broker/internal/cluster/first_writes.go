@@ -12,8 +12,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/wiretag"
 	"odradek/core/task"
-	"odradek/internal/protocol/wiretag"
 )
 
 // A restored snapshot of a running broker looks like a crash, so the cluster keeps the evidence:

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/metadata/image"
 )
 

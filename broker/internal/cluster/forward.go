@@ -9,12 +9,12 @@ import (
 
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/session"
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/peer"
+	"odradek/core/protocol/wiretag"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/protocol/wiretag"
 )
 
 // A client's request for the active controller is forwarded by shard 0 and executed at most once:

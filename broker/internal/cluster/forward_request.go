@@ -6,10 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/kafka"
+	"odradek/core/peer"
 	"odradek/core/task"
 )
 

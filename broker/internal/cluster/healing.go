@@ -3,13 +3,13 @@ package cluster
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/healer"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
+	"odradek/controller/healer"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/healing"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing"
 )
 
 // recordsPerPlanned weighs a partition of a plan for shard.Context.Compute.

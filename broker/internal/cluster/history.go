@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/internal/lineage"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
+	"odradek/controller/lineage"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -17,6 +16,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // historySaveInterval is the minimum time between two writes of lineage.FileName.

@@ -7,9 +7,9 @@ import (
 	"odradek/controller"
 	"odradek/controller/raft"
 	"odradek/core/kafka"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/dirstate"
 )
 
 // A broker is impaired if one of its log directories is full or stalled. The active controller

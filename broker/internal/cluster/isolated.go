@@ -3,10 +3,10 @@ package cluster
 import (
 	"fmt"
 
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // startIsolated runs the steps of Join that need no peers. The node neither votes nor registers.

@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/record"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/controller/ledger"
 )
 
 // This file logs committed metadata changes for operators: broker fencing, leader and ISR

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // checkOwnSnapshot fails if the newest snapshot of a standalone node contradicts its log. Such a

@@ -6,17 +6,17 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
 	"odradek/controller"
 	"odradek/controller/raft"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/replica"
+	"odradek/replica/storage"
 )
 
 // metadataLoader builds images from the committed metadata log on shard 0 and publishes them.

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/broker/internal/shard"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/replica"
 )

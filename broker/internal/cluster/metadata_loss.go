@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"math"
 
-	"odradek/broker/internal/nodefile"
 	"odradek/controller/raft"
 	"odradek/core/assert"
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/nodefile"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
 )
 
 // The loss file is written before a corrupt metadata log or quorum-state is moved aside, and

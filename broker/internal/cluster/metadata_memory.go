@@ -10,17 +10,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/stats"
 	"odradek/controller"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
+	"odradek/core/stats"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 )
 
 // A node cannot reject metadata that is committed, so the active controller limits it for all

@@ -4,11 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/controller/raft"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/env"
@@ -16,7 +14,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/nodefile"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // metadataMachine is the state machine that the quorum replicates. It runs on shard 0.

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/controller/raft"
+	"odradek/controller/snapshot"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/core/nodefile"
 	"odradek/core/task"
 )
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/snapshot"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/nodefile"
 	"odradek/core/task"
 )
 

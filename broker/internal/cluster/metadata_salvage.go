@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/broker/internal/snapshot"
+	"odradek/controller/snapshot"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"odradek/broker/internal/membership"
-	"odradek/broker/internal/shard/shardtest"
-	"odradek/broker/internal/snapshot"
+	"odradek/controller/snapshot"
 	"odradek/core/task"
+	"odradek/replica/shardtest"
 )
 
 // A snapshot from the leader has just been installed, and the log is about to be emptied. A local

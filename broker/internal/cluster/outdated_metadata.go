@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"odradek/broker/internal/lineage"
-	"odradek/broker/quorum"
+	"odradek/controller/lineage"
+	"odradek/controller/quorum"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"

@@ -7,13 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/storage"
-	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/peer"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/dirstate"
+	"odradek/replica/storage"
 )
 
 // A broker reports its impaired directories in its heartbeats, and the controller moves leadership

@@ -10,14 +10,14 @@ import (
 
 	"odradek/broker/internal/membership"
 	"odradek/controller"
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
-	"odradek/internal/tiered/remote"
 )
 
 // sendRegistration retries until the active controller has assigned a broker epoch.

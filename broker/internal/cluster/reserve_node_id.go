@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
-	"odradek/broker/quorum"
 	"odradek/controller"
+	"odradek/controller/quorum"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"

@@ -1,11 +1,11 @@
 package cluster
 
 import (
-	"odradek/broker/quorum"
-	"odradek/broker/stats"
+	"odradek/controller/quorum"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/core/stats"
 	"odradek/core/task"
 )
 

@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/snapshot"
 	"odradek/controller"
+	"odradek/controller/snapshot"
 	"odradek/core/assert"
+	"odradek/core/shard"
 )
 
 // The budget for reloads from a snapshot, in units of shard.Entries.

@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/membership"
-	"odradek/broker/internal/shard"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

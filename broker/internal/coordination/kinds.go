@@ -8,8 +8,8 @@ import (
 
 	"odradek/broker/coordinators"
 	"odradek/controller"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
 )
 
 // Kind describes one type of coordinator: how to locate it by key and how to run it.

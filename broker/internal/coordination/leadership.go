@@ -2,8 +2,8 @@ package coordination
 
 import (
 	"odradek/broker/coordinators"
-	"odradek/broker/internal/partitions"
 	"odradek/core/kafka"
+	"odradek/replica/partitions"
 )
 
 // A coordinator runs on its partition's leader. Package partitions calls BecameLeader and

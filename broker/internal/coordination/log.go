@@ -3,13 +3,13 @@ package coordination
 import (
 	"errors"
 
-	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 // coordinatorLog adapts a hosted partition to coordinators.Log.

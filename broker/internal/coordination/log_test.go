@@ -3,8 +3,8 @@ package coordination
 import (
 	"testing"
 
-	"odradek/broker/internal/partitions"
 	"odradek/core/batch"
+	"odradek/replica/partitions"
 )
 
 func TestBatchLimitIncludesStorageLimits(t *testing.T) {

@@ -4,12 +4,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/coordinators"
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/shard"
 	"odradek/core/task"
+	"odradek/replica/partitions"
 )
 
 // Controller is the part of cluster.Manager that this package uses.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/peer"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 
@@ -46,7 +46,7 @@ type Protocol[Q any, K comparable, A any] struct {
 // time, and each request waits for the disk. Items that arrive while all connections are busy are
 // therefore combined into the next request. A Channel queues at most one item per calling task.
 //
-// It is an interface so that importers do not compile its methods again; see internal/base/opaque.
+// It is an interface so that importers do not compile its methods again; see core/base/opaque.
 type Channel[Q, A any] interface {
 	// Call sends an item and waits for its result. Nil means that the outcome is unknown. An item
 	// that is still queued at the deadline is not sent. If it was sent, Call waits for the response.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/replica/shardtest"
 )
 
 // Items are compatible if they start with the same letter. Each request takes 1 s, and each item

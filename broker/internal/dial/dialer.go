@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/peer"
 	"odradek/core/sasl"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"odradek/core/assert"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 )
 
 // Gate belongs to one shard.

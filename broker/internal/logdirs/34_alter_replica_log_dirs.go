@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 // preferredMax limits the remembered directories of replicas that do not exist yet.

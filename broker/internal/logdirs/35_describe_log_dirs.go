@@ -5,12 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
+	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 // describedLog is a current or future replica. dir is the Index of its directory.

@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 const (

@@ -3,8 +3,8 @@ package logdirs
 import (
 	"slices"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
-	"odradek/internal/protocol/healing/ledger"
 )
 
 // FollowLedger starts the healer's moves between this broker's directories, and cancels those that

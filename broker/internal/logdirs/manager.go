@@ -5,18 +5,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/healer"
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/controller"
+	"odradek/controller/healer"
+	"odradek/core/base/opaque"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/order"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/base/opaque"
-	"odradek/internal/storage/dirstate"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 // Cluster sends requests to the active controller.

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/replica/partitions"
+	"odradek/replica/storage"
 )
 
 const (

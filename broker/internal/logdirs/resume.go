@@ -3,9 +3,9 @@ package logdirs
 import (
 	"slices"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // Resume restarts the moves that the previous Odradek or Apache Kafka process did not complete.

@@ -3,7 +3,7 @@ package logdirs
 import (
 	"time"
 
-	"odradek/broker/internal/healer"
+	"odradek/controller/healer"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"

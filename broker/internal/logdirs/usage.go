@@ -3,10 +3,10 @@ package logdirs
 import (
 	"time"
 
-	"odradek/broker/internal/healer"
+	"odradek/controller/healer"
 	"odradek/core/kafka"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // UsageLoop reports the broker's sizes to the healer, at each interval and to each new controller.

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // Identify reads the meta.properties of all directories and checks that they belong to one node. It

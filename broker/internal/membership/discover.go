@@ -9,12 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/peer"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/core/peer"
 	"odradek/core/task"
 )
 

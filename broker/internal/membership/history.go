@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
-	"odradek/broker/quorum"
 	"odradek/controller"
+	"odradek/controller/quorum"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // quorumHistory describes a directory's quorum, as derived from the metadata log and quorum-state.

@@ -3,7 +3,7 @@ package membership
 import (
 	"slices"
 
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"

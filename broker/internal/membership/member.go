@@ -2,12 +2,12 @@ package membership
 
 import (
 	"odradek/broker/internal/dial"
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/shard"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/nodefile"
+	"odradek/core/shard"
 )
 
 // Cluster is the part of cluster.Manager that this package uses.

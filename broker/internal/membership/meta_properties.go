@@ -6,14 +6,14 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/broker/internal/nodefile"
-	"odradek/broker/internal/storage"
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/core/nodefile"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
+	"odradek/replica/storage"
 )
 
 // metaPropertiesName is the file that identifies a log directory. It has Kafka's name and format,

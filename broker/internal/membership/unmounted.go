@@ -6,11 +6,11 @@ import (
 	"path"
 	"slices"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/core/env"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
+	"odradek/replica/storage"
 )
 
 // The mount point of an unmounted disk looks like a new disk. The meta.properties of the metadata

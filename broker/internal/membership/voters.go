@@ -6,16 +6,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/snapshot"
-	"odradek/broker/internal/storage"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/controller/raft"
+	"odradek/controller/snapshot"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/storage"
 )
 
 // KRaftVersion is the level of KRaftVersionFeature in a dynamic quorum.

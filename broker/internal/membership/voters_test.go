@@ -3,13 +3,13 @@ package membership
 import (
 	"testing"
 
-	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/batch"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/replica/shardtest"
 )
 
 // The log's only VotersRecord is uncommitted and may be truncated. Its voters also become the

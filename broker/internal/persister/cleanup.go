@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"odradek/broker/coordinators"
-	"odradek/broker/internal/partitions"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/replica/partitions"
 )
 
 // The state topic has no retention and no compaction, so its leader prunes it. The leader appends a

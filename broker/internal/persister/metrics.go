@@ -3,8 +3,8 @@ package persister
 import (
 	"time"
 
-	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 )
 
 // metrics are a shard's counters.

@@ -6,15 +6,15 @@ import (
 	"odradek/broker/coordinators"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/dial"
-	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/shard"
 	"odradek/controller"
+	"odradek/core/base/budget"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
+	"odradek/core/shard"
+	"odradek/replica/partitions"
 )
 
 // Client reads and writes share state for one shard, and runs the shard's share coordinators.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"time"
 
-	"odradek/broker/internal/shard"
-	"odradek/broker/stats"
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
+	"odradek/core/shard"
+	"odradek/core/stats"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 
 // StateLimiter sizes Context.Budget, and reports its use and its rejections in the log, the
 // metrics and the node's health. The components that hold the state count it themselves; see
-// internal/base/budget.
+// core/base/budget.
 type StateLimiter struct {
 	ctx *shard.Context
 	// memoryBytes is the node's memory, or 0 if that is unknown.

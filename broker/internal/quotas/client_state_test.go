@@ -3,9 +3,9 @@ package quotas
 import (
 	"testing"
 
-	"odradek/broker/internal/shard/shardtest"
+	"odradek/core/base/budget"
 	"odradek/core/env"
-	"odradek/internal/base/budget"
+	"odradek/replica/shardtest"
 )
 
 func TestClientStateLimit(t *testing.T) {

@@ -4,13 +4,13 @@ import (
 	"math"
 	"time"
 
-	"odradek/broker/internal/shard"
+	"odradek/core/base/budget"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/quota"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 )
 
 // Manager holds the quota rules and token buckets of a shard. Other packages only read its exported

@@ -3,7 +3,7 @@ package quotas
 import (
 	"time"
 
-	"odradek/internal/base/budget"
+	"odradek/core/base/budget"
 )
 
 const (

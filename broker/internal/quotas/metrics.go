@@ -1,8 +1,8 @@
 package quotas
 
 import (
-	"odradek/broker/stats"
 	"odradek/core/quota"
+	"odradek/core/stats"
 )
 
 // AddMetrics adds the throttling metrics to a snapshot.

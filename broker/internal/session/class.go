@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/budget"
 	"odradek/core/task"
-	"odradek/internal/base/budget"
 )
 
 // The cost of a request is unknown until it has run. So that a cheap request does not wait for

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/quotas"
-	"odradek/broker/internal/shard/shardtest"
-	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/replica/shardtest"
 )
 
 // busyServer is a Server whose clients read only when the test resets unread.

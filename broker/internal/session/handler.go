@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/authorize"
+	"odradek/broker/internal/authorize"
 	"odradek/core/acl"
 	"odradek/core/assert"
 	"odradek/core/coordinator"

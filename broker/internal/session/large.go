@@ -3,7 +3,7 @@ package session
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/shard"
+	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
 )

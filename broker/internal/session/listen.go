@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+	"odradek/core/shard"
 	"odradek/core/task"
 )
 

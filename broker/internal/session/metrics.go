@@ -3,8 +3,8 @@ package session
 import (
 	"slices"
 
-	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 	"odradek/core/wire"
 )
 

@@ -3,10 +3,10 @@ package session
 import (
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/quotas"
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/sasl"
+	"odradek/core/shard"
 )
 
 // Dispatcher receives the requests of all connections.

@@ -1,11 +1,11 @@
 package session
 
 import (
-	"odradek/broker/authorize"
-	"odradek/broker/internal/shard"
+	"odradek/broker/internal/authorize"
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/shard"
 	"odradek/core/wire"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
+	"odradek/core/shard"
 	"odradek/core/wire"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // fakeConn is a connection that records the data sent to it.

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/base/budget"
 )
 
 // A new connection's application is unknown, so a node that refused connections at its bound would

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"time"
 
-	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 	"odradek/core/task"
 )
 

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"odradek/broker/internal/nodefile"
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/nodefile"
+	"odradek/core/protocol/walltime"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/textsum"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/walltime"
+	"odradek/core/protocol/wiretag"
 )
 
 // A dedicated controller has no credentials for the brokers' listeners, and cannot poll them. If

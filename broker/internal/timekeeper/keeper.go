@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"odradek/broker/internal/dial"
-	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/kafka"
+	"odradek/core/protocol/walltime"
+	"odradek/core/shard"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
+	"odradek/replica/storage"
 )
 
 const (

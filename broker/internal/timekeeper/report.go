@@ -3,10 +3,10 @@ package timekeeper
 import (
 	"time"
 
-	"odradek/broker/stats"
 	"odradek/core/kafka"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/storage/dirstate"
+	"odradek/core/protocol/dirstate"
+	"odradek/core/protocol/walltime"
+	"odradek/core/stats"
 )
 
 const (

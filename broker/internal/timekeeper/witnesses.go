@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/peer"
+	"odradek/core/protocol/walltime"
+	"odradek/core/protocol/wiretag"
 	"odradek/core/task"
-	"odradek/internal/protocol/walltime"
-	"odradek/internal/protocol/wiretag"
 )
 
 // A node polls the other voters directly, so that it does not depend on the quorum leader's clock.

@@ -12,7 +12,7 @@
 // they reach a terminal.
 //
 // odradekd links only what a broker needs, so the package must never import a Kafka client library,
-// internal/admin, the simulator or a connector. Package clierr explains the errors of clients.
+// client/admin, the simulator or a connector. Package clierr explains the errors of clients.
 //
 // Read console.go first.
 package cli

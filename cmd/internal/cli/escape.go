@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 )
 
 // Escape makes untrusted text safe to print on a terminal. Control and bidirectional characters

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 )
 
 func TestEscape(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestCheck(t *testing.T) {

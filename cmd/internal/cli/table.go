@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // Table is tabular output. It is printed as aligned columns with a header on a terminal, as

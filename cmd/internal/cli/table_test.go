@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func TestTable(t *testing.T) {

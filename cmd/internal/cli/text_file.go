@@ -9,8 +9,8 @@ import (
 	"os"
 	"strings"
 
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
 )
 
 // ReadText returns the contents of a text file of at most bytesMax bytes, with its encoding and

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // AcceptUnits makes the flags of a command tree use the parsers of package units: every duration,

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 )
 
 // FlagError converts a pflag error to a usage error, with a suggestion for a misspelled flag.

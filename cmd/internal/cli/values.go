@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/base/units"
 )
 
 // Unescape expands \n \t \r \0 \\ and \xHH, so that flags can specify any separator.

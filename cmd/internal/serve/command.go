@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
-	"odradek/internal/client/clientconfig"
 )
 
 // shownSettings appear in the help. --settings lists all settings.

@@ -4,7 +4,7 @@
 //
 // The package must never assemble a broker itself. Behaviour that an embedded node also needs
 // belongs in package node. Because odradekd links it, it must never import a Kafka client library,
-// internal/admin, the simulator or a connector: the console and the registry implement Servers.
+// client/admin, the simulator or a connector: the console and the registry implement Servers.
 //
 // Read command.go first, then run.go. See also docs/operate/cluster.md.
 package serve

@@ -7,10 +7,10 @@ import (
 
 	"odradek/broker"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
-	"odradek/internal/nodeopts"
 	"odradek/node"
+	"odradek/node/nodeopts"
 )
 
 // commandError maps an error from package node to an exit status and a hint, and prints its

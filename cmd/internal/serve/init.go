@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 // InitCommand returns `odradek init`.

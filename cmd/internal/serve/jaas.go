@@ -3,9 +3,9 @@ package serve
 import (
 	"strings"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/clientconfig"
 )
 
 // readJAASFile reads the JAAS file named by the Java options in the environment, if any.

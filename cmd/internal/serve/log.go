@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.

@@ -12,10 +12,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/base/memlimit"
-	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/node"
+	"odradek/node/memlimit"
+	"odradek/node/nodeopts"
 )
 
 // run runs a node until ctx is done or the node fails.

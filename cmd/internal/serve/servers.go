@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // Servers are the HTTP servers that run in a node's process: the web console and the schema

@@ -10,7 +10,7 @@ import (
 	"odradek/broker"
 	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 // explainStandalone adds a remedy to err if the directory of a standalone node has rejected cluster

@@ -1,8 +1,8 @@
 package herder
 
 import (
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/gateway"
 )
 
 // Used reports whether the config topic had any record when it was last read.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
-	"odradek/internal/client/gateway"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"log/slog"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/order"
-	"odradek/internal/client/gateway"
 )
 
 // ErrReplaced means that the connector named by Config.Only no longer has Config.OnlySpec.

@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // errConfigsLost ends a worker, whose epochs mean nothing in another topic.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/statetopic"
+	"odradek/client/gateway"
+	"odradek/core/protocol/statetopic"
 )
 
 // ErrForeign means that a group or topic belongs to other software or to another group.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // fencing is the leader's progress in fencing a connector's old tasks, which the given version of

@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"time"
 
+	"odradek/client/connectapi"
+	"odradek/client/gateway"
 	"odradek/core/order"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/client/gateway"
 )
 
 // statusInterval limits how often record counts are published and obsolete statuses deleted.

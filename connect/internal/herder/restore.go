@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 // ErrRestored ends a Herder whose epochs, membership and tasks belong to the time before a restore.

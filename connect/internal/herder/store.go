@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 const (

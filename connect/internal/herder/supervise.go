@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/connectapi"
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/core/order"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/client/gateway"
+	"odradek/netio/wait"
 )
 
 const (

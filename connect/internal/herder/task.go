@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/core/order"
-	"odradek/internal/client/gateway"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
+	"odradek/netio/wait"
 )
 
 const (

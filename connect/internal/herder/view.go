@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/core/order"
-	"odradek/internal/client/gateway"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // input is a file, and the topic and settings of its source.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/core/protocol/statetopic"
+	"odradek/dev/testkit/suite"
 )
 
 // mirrorOf returns the settings of a mirror that keeps topic names.

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/admin/tiered"
+	"odradek/client/gateway"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
+	"odradek/dev/testkit/suite"
 )
 
 // losePartition deletes the log of a topic's partition 0, and recovers it in place.

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/connectapi"
+	"odradek/client/gateway"
 	"odradek/core/kafka"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const latest = "consumer.override.auto.offset.reset=latest"

@@ -17,16 +17,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/restore"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/testing/suite"
-	"odradek/internal/tiered/objectstore"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/restore"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/objectstore"
 	"odradek/node/nodetest"
 )
 

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The cluster is lost between a worker's last read of the config topic and its next write.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/file"
 	"odradek/connect/httpsink"
@@ -20,8 +21,7 @@ import (
 	"odradek/connect/postgres"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

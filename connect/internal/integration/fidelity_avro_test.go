@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
 )
 
 // avroType is a writer's type, and a later version that can read it.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
 )
 
 func TestRareAvroValuesArrive(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 type jsonType struct {

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The meaning of a value is nil, a bool, a string, bytes, a float, a *big.Rat, a []any or one of

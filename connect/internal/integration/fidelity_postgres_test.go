@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"odradek/connect/postgres"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // The zone in which timestamp columns store instants.

@@ -23,11 +23,11 @@ import (
 	"odradek/connect/httpsink"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/s3"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // fidelitySite is a registry and the targets of the sinks.

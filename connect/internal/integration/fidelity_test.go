@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect/data"
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
+	"odradek/schema"
 )
 
 // topic is a few records of one schema, and how sinks read them.

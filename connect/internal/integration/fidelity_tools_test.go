@@ -8,8 +8,8 @@ import (
 	"os"
 	"testing"
 
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
 )
 
 // TestSchemasOfOtherTools uses what testdata/generate.py has recorded. Every record must arrive.

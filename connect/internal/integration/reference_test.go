@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/file"
 	"odradek/connect/httpsink"
@@ -18,8 +19,7 @@ import (
 	"odradek/connect/mirror"
 	"odradek/connect/postgres"
 	"odradek/connect/s3"
-	"odradek/core/assert/golden"
-	"odradek/internal/client/connectapi"
+	"odradek/dev/testkit/golden"
 )
 
 // TestConnectReference checks that the reference pages of connectors, converters and transforms

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 func TestTruncateHasAKeyOnlyInACompactedTopic(t *testing.T) {

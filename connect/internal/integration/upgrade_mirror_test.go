@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
 	"odradek/node/nodetest"
 )
 

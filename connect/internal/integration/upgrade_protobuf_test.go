@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // protobufRun returns the arguments that run the PostgreSQL connectors with Protobuf.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/client/connectapi"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/netio/loopback"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // unlistedOffsetsMax is how far a partition is searched for records whose commits were lost, if the

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 const (

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // Open compares a task's offsets with its outputs. It returns a *connect.HaltError if the task can

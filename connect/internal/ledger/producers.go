@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Producer IDs are unique only within a generation of the cluster: a client that connects to the

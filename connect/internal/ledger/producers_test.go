@@ -3,8 +3,8 @@ package ledger
 import (
 	"testing"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 func TestAReusedProducerIDIsOwnOnlyInItsGeneration(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // The names of the notes in the offset topic. All but acceptedNote follow a task's index and "/".

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Digest identifies the key, value and headers of a record. Its timestamp is usually the time of

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // A topic that is missing after a restore was deleted, unless the task first used it less than

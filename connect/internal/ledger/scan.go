@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const (

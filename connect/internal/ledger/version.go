@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 // ErrChanged means that a topic has been restored since the ledger was opened. Open it again.

@@ -3,7 +3,7 @@ package ledger
 import (
 	"testing"
 
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 func TestALostTailCountsOnce(t *testing.T) {

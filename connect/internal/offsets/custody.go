@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Place names the group and the topics of other workers or runs.

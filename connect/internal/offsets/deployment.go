@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const deploymentField = "odradek.deployment"

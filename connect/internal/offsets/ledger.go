@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 // WriterHeader names the task that has written an offset, if its connector has several.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/client/gateway"
 )
 
 // Snapshot is the immutable set of one connector's offsets.

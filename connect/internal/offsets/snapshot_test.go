@@ -3,8 +3,8 @@ package offsets
 import (
 	"testing"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 func snapshotOf(key, value string) *Snapshot {

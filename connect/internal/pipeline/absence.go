@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/transform"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // companionsMax bounds the field names that are remembered for one field of one topic.

@@ -10,7 +10,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/confluent"
 	"odradek/connect/internal/transform"
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 )
 
 // maxTypos is the largest edit distance at which a class is suggested for an unknown name.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/exact"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestFieldToHideMustExist(t *testing.T) {

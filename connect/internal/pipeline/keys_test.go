@@ -9,8 +9,8 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema/registry/registrytest"
 )
 
 // produce returns what a source writes for a record that has an envelope as its key and value.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema/serde"
+	"odradek/schema/serde"
 )
 
 // mismatch is the error for data in another format than its converter's. It names the settings

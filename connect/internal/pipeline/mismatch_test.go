@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
+	"odradek/schema/serde"
 )
 
 // TestAdviceForAnotherFormatWorks adds the settings in each error to those that have caused it.

@@ -13,7 +13,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/transform"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // bufferBytesMax bounds the buffer that a converter keeps between records.

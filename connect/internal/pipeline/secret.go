@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
 	"odradek/connect/internal/convert/confluent"
-	"odradek/internal/client/connectapi"
 )
 
 // Secret reports whether the value of a setting must be hidden. That is the case if its type is

@@ -8,8 +8,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema/registry/registrytest"
 )
 
 // truncateEvent returns the event as the PostgreSQL source sends it.

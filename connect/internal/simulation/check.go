@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/gateway"
 )
 
 const (

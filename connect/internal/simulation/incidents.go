@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 	"odradek/sim/trace"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"maps"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
 	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"

@@ -4,12 +4,12 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/task"
 	"odradek/core/kafka"
-	"odradek/internal/client/gateway"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"
 )

@@ -3,8 +3,8 @@ package simulation
 import (
 	"maps"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

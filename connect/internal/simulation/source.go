@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/client/gateway"
 )
 
 const (

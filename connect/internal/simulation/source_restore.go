@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"
 )

@@ -3,9 +3,9 @@ package simulation
 import (
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -5,10 +5,10 @@ import (
 	"context"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // Config describes a task.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strconv"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // headerCharactersMax bounds the error message in a dead letter's headers, since the message may

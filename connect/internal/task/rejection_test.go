@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestSinkThatHidesFieldsLogsNoContents(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
+	"odradek/netio/wait"
 )
 
 const (

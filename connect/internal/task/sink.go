@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
 )
 
 var errEvicted = errors.New("the task is no longer a member of its consumer group")

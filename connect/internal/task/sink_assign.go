@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // A subscription and an assignment are in the consumer protocol's format, so that tools show the

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 var errInterrupted = errors.New("the task is stopping or rebalancing")

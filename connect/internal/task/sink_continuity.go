@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 // A log can lose its end and grow past a sink's position again. Whenever a partition is assigned or

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/testing/suite"
+	"odradek/core/protocol/ancestry"
+	"odradek/dev/testkit/suite"
 )
 
 // scriptedLog is a partition with one character per offset: a record whose timestamp is that

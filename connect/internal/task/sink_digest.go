@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"math/bits"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // A producer that repeats its work after a restore can write a sink's last record again exactly,

@@ -3,9 +3,9 @@ package task
 import (
 	"encoding/base64"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
 )
 
 // The sink's thread may read the session, because the loop waits for each call, or ends.

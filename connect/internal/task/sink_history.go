@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
 )
 
 // checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
 )
 
 // A sink cannot be used after an error. A failed topic is therefore retried in a trial: a session

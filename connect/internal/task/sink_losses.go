@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 // A topic keeps its ID when it loses a partition or an object of its bucket. A reader sees only a

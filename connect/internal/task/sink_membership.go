@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway"
 	"odradek/core/pattern"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 const heartbeatsPerSession = 10

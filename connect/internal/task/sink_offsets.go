@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 // changed returns those of the durable offsets that a flush commits.

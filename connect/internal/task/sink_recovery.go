@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
 )
 
 const (

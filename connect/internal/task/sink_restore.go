@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // A restored topic has a new ID, and the same history up to each partition's restored end. The

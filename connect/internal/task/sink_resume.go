@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 const resetSetting = "consumer.override.auto.offset.reset"

@@ -3,8 +3,8 @@ package task
 import (
 	"fmt"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 const (

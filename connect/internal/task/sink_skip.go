@@ -5,11 +5,11 @@ import (
 	"regexp"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/extension"
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // Unless resetSetting is set, a topic halts if the sink cannot continue where it stopped: records

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 // A target keeps a deleted row forever if compaction removes the tombstone before it is read. A

@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
 )
 
 // writeBytesMax limits the records passed to one Write. The last record may exceed it.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // A source that returns emptyPollsMax empty batches within idleDelay is slowed down by idleDelay.

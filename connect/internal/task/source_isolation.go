@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
-	"odradek/internal/client/gateway"
 )
 
 // sourceRunner is the state of a source task that outlives its sessions.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // clock is a gateway of which only Now works.

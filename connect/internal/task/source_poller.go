@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
@@ -14,8 +15,7 @@ import (
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/gateway"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 const (

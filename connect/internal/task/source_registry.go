@@ -1,6 +1,6 @@
 package task
 
-import "odradek/internal/base/wait"
+import "odradek/netio/wait"
 
 // A source stays open while the schema registry is unavailable, because opening it again could
 // restart a snapshot. A sink needs nothing like this: it suspends the topic, as for a bad record.

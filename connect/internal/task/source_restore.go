@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // This file connects a source's session to package ledger. A session has no ledger if its plugin

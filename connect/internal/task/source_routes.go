@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/ledger"
-	"odradek/internal/client/gateway"
 )
 
 const (

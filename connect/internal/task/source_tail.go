@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/convert"
-	"odradek/internal/client/gateway"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 const (

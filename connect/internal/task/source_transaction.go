@@ -3,10 +3,10 @@ package task
 import (
 	"slices"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/client/gateway"
 )
 
 // These bound a transaction's memory use. The last batch may exceed the record limit.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/connect/internal/exact"
-	"odradek/internal/client/gateway"
 )
 
 // fitTruncates replaces the nulls of a truncate event with empty bytes if its topic is compacted.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // A part is retried with the same backoff as a failed task.

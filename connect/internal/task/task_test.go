@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 func TestAssignBalancesThePartitionsThatMembersKnow(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/gateway"
 	"odradek/core/kafka"
-	"odradek/internal/client/gateway"
 )
 
 var errFewPartitions = errors.New("add partitions")

@@ -1,9 +1,9 @@
 package group
 
 import (
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

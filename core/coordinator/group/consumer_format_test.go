@@ -11,7 +11,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 func (a args) beat() kmsg.Request {

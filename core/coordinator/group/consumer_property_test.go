@@ -9,8 +9,8 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // fakeConsumer is the client-side state of a member that uses the consumer protocol.

@@ -12,7 +12,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // TestAnyOrder applies records in orders that only partial compaction produces (KAFKA-17306,

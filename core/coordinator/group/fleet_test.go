@@ -12,12 +12,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/budget"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/shadowlog"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
-	"odradek/internal/storage/shadowlog"
 )
 
 // fleet runs a coordinator with a budget and many topics, and counts its work. Unlike world, it

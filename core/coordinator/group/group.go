@@ -4,9 +4,9 @@ import (
 	"iter"
 
 	"odradek/core/coordinator/group/classic"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 )
 

@@ -10,12 +10,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/assign"
-	"odradek/core/coordinator/group/timer"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // checkLinear fails if ten times the size takes more than twelve times the work.

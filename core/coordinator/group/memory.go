@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"odradek/core/assert"
+	"odradek/core/base/budget"
 	"odradek/core/order"
-	"odradek/internal/base/budget"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

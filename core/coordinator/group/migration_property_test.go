@@ -13,7 +13,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Applications that follow their protocol stop, and start with either protocol, under failovers,

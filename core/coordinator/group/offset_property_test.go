@@ -11,7 +11,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // OffsetFetch returns the last acknowledged commit for the current topic whose transaction, if any,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // parse parses a request:

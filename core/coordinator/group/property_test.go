@@ -11,7 +11,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // TestReplayMatchesLiveState sends random requests of all group types for the same group IDs. After

@@ -15,7 +15,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the scripts in testdata. The output lines are:

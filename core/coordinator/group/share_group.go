@@ -4,10 +4,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/share"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 )
 

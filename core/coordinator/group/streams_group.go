@@ -3,10 +3,10 @@ package group
 import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/streams"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 )
 

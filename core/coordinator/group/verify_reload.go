@@ -6,7 +6,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/classic"
-	"odradek/core/coordinator/group/timer"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )

@@ -14,10 +14,10 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/shadowlog"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/storage/shadowlog"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // world runs a coordinator with a fake log, clock and metadata image.

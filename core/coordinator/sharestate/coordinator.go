@@ -4,12 +4,12 @@ import (
 	"errors"
 
 	"odradek/core/assert"
+	"odradek/core/base/budget"
+	"odradek/core/base/opaque"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/budget"
-	"odradek/internal/base/opaque"
 )
 
 // Options connect a Coordinator to the broker's current settings and metadata.

@@ -11,8 +11,8 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // world is a coordinator with its encoded log. Partitions 0 to 99 of every topic exist.

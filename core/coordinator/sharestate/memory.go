@@ -1,8 +1,8 @@
 package sharestate
 
 import (
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/sharestate/record"
-	"odradek/internal/base/budget"
 )
 
 // Estimates of the memory of a share partition without its group ID, and of each range.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"odradek/core/base/budget"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestRandomGroupsLeaveMemoryForOtherTopics(t *testing.T) {

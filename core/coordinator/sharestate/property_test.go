@@ -10,7 +10,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func drawWrite(t *rapid.T) Operation {

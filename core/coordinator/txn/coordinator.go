@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/assert"
+	"odradek/core/base/budget"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/budget"
 )
 
 // Coordinator manages the transactional IDs of one __transaction_state partition.

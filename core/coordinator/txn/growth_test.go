@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/budget"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // call handles a request without recording it or verifying the whole state.

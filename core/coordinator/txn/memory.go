@@ -1,8 +1,8 @@
 package txn
 
 import (
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/txn/record"
-	"odradek/internal/base/budget"
 )
 
 // Estimated heap sizes, without names.

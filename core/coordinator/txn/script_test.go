@@ -9,7 +9,7 @@ import (
 	"odradek/core/coordinator/txn"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -10,7 +10,7 @@ import (
 	"odradek/core/coordinator/txn"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"

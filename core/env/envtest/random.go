@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // stepsMax is the maximum length of a random operation sequence.

@@ -57,7 +57,7 @@ func someOf(allowed ...string) check { return check{kind: itemsOneOfNotEmpty, al
 
 // Valid describes a setting's valid values for the reference pages. It returns "" if any value of
 // the type is valid.
-func (d *Definition) Valid() string { //sim:unreached only cmd/docs calls it
+func (d *Definition) Valid() string { //sim:unreached only dev/docs calls it
 	switch c := d.check; c.kind {
 	case atLeast:
 		return fmt.Sprintf("%d or more", c.low)

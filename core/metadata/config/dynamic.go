@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"odradek/internal/base/readable"
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/base/readable"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // Names of the replication throttle rates.

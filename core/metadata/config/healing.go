@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // pauseMsMax is the longest maintenance pause, so that a forgotten one ends.

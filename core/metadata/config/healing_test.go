@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 func TestARestrictedConfluentBalancerMeansPlan(t *testing.T) {

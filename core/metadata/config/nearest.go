@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 )
 
 // nameBytesMax limits the names that are compared. A longer name is not a typo.

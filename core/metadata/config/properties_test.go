@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/metadata/config"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // TestPropertiesAgainstJava parses a file of edge cases and compares the result with that of

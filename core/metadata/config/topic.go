@@ -1,6 +1,6 @@
 package config
 
-import "odradek/internal/protocol/statetopic"
+import "odradek/core/protocol/statetopic"
 
 // Values of topic settings that other packages refer to.
 const (

@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // Merging the changes of several deltas gives the changes of one delta with all their records.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestKafkasBytes decodes records that Apache Kafka 4.3 wrote, compares their contents with the

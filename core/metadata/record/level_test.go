@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // The versions are those that Kafka 4.3's MetadataVersion gives for each level.

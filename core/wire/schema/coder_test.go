@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/wire/schema"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // message has a field of each type.

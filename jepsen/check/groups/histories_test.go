@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
+	"odradek/dev/testkit/golden"
 	"odradek/jepsen/check"
 )
 

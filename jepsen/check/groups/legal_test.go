@@ -5,8 +5,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/jepsen/check"
 )
 

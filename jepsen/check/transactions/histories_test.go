@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
+	"odradek/dev/testkit/golden"
 	"odradek/jepsen/check"
 )
 

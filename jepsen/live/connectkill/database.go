@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"syscall"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 	"odradek/jepsen/live"
+	"odradek/netio/wait"
 )
 
 // fault injects a failure and repairs it, so that all processes are running when it returns.

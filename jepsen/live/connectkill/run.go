@@ -12,10 +12,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/testserver"
 	"odradek/jepsen/live"
+	"odradek/jepsen/process"
+	"odradek/jepsen/testserver"
+	"odradek/netio/wait"
 )
 
 const (

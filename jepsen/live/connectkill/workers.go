@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
+	"odradek/client/connectapi"
+	"odradek/jepsen/process"
+	"odradek/netio/loopback"
 )
 
 const (

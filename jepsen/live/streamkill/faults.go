@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
+	"odradek/netio/wait"
 )
 
 // fault injects a failure and repairs it, so that all processes are running when it returns.

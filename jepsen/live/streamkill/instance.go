@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 // instance is a process of the application. It keeps its state directory and log across restarts.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
+	"odradek/netio/wait"
 )
 
 const (

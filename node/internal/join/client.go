@@ -14,12 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"odradek/client/rawconn"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/rawconn"
-	"odradek/internal/nodeopts"
-	"odradek/internal/security/nodelogin"
 	"odradek/netio/certs"
+	"odradek/node/nodelogin"
+	"odradek/node/nodeopts"
 )
 
 // timeout limits each request to the cluster, and the total time spent on retries.

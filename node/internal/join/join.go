@@ -12,8 +12,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/metadata/config"
-	"odradek/internal/nodeopts"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
+	"odradek/node/nodeopts"
 )
 
 // The default client port is the first port p in 9092, 9102, ... for which both p and p+1 are free.

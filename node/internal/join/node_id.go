@@ -14,8 +14,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/wait"
-	"odradek/internal/protocol/wiretag"
+	"odradek/core/protocol/wiretag"
+	"odradek/netio/wait"
 )
 
 // retryBackoff is the pause while the cluster to join is starting or electing a leader.

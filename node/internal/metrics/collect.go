@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"odradek/broker"
-	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/stats"
 	"odradek/diskio"
-	"odradek/internal/base/version"
+	"odradek/node/version"
 )
 
 // collect returns the metrics that are available in the current state of the node.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"odradek/broker"
-	"odradek/broker/stats"
 	"odradek/core/env"
+	"odradek/core/stats"
 	"odradek/netio"
 )
 

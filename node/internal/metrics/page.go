@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/broker/stats"
+	"odradek/core/stats"
 )
 
 // familySeriesMax limits the series of a metric whose labels clients choose, such as client IDs.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"odradek/broker/stats"
-	"odradek/internal/testing/suite"
+	"odradek/core/stats"
+	"odradek/dev/testkit/suite"
 )
 
 func textOf(t *testing.T, p *page) string {

@@ -442,7 +442,7 @@ var otherPrograms = []struct {
 	{
 		title:  "Schema registry",
 		intro:  "The [registry](../guides/schemas.md) serves these at `/metrics` on its own address.",
-		file:   "internal/schema/registry/api/monitoring.go",
+		file:   "schema/registry/api/monitoring.go",
 		prefix: "odradek_registry_",
 		labels: map[string]string{"requests_total": "status"},
 	},

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
+	"odradek/dev/testkit/golden"
 )
 
 const repository = "../../.."
@@ -99,7 +99,7 @@ func TestMetricsReferenceIsComplete(t *testing.T) {
 		}
 		return nil
 	}
-	for _, dir := range []string{"broker", "node", "internal/telemetry"} {
+	for _, dir := range []string{"core", "controller", "replica", "broker", "node"} {
 		if err := fs.WalkDir(os.DirFS(repository), dir, visit); err != nil {
 			t.Fatal(err)
 		}

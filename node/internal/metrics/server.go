@@ -19,11 +19,11 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/diskio"
-	"odradek/internal/nodeopts"
-	"odradek/internal/security/httpguard"
-	"odradek/internal/telemetry/clientmetrics"
-	"odradek/internal/telemetry/logging"
 	"odradek/netio/certs"
+	"odradek/netio/httpguard"
+	"odradek/node/internal/clientmetrics"
+	"odradek/node/logging"
+	"odradek/node/nodeopts"
 )
 
 const (

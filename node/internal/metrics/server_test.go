@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/logging"
 )
 
 func TestOnlyALoopbackListenerChecksTheHost(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/VictoriaMetrics/metrics"
 
-	"odradek/broker/stats"
-	"odradek/internal/telemetry/clientmetrics"
+	"odradek/core/stats"
+	"odradek/node/internal/clientmetrics"
 )
 
 // flushBytes is the amount of text after which an encoder writes.

@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/fault"

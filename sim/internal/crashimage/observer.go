@@ -9,7 +9,7 @@ import (
 )
 
 // observer records the promises of a running node. It implements the optional interfaces of
-// env.Trace that core/log/observer.go and broker/internal/shard/observer.go describe.
+// env.Trace that core/log/observer.go and core/shard/observer.go describe.
 type observer struct {
 	env.Trace
 	node *node

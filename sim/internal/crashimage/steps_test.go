@@ -15,9 +15,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/exempt"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/crashimage"
 )
 

@@ -13,9 +13,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/disk"
+	"odradek/sim/simobjects"
 )
 
 // trialTimeout limits a startup or a verification, in the simulated time of the private world.

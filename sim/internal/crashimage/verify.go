@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/exempt"
+	"odradek/sim/exempt"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 )
 
 const (

@@ -11,5 +11,5 @@
 // -stray directory after a restart, a temporary file whose removal has failed, and the descriptor
 // of a journal file that is being created or recycled at shutdown.
 //
-// Read steps_test.go first. Package internal/testing/enumerate explains the method.
+// Read steps_test.go first. Package dev/testkit/enumerate explains the method.
 package steptest

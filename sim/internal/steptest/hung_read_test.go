@@ -3,7 +3,7 @@ package steptest
 import (
 	"testing"
 
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 )
 
 // A read hangs on a file system without non-blocking reads. The shard must serve its other disk.

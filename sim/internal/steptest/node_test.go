@@ -9,8 +9,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )

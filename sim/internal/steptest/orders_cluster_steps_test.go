@@ -14,9 +14,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/cluster"
 	"odradek/sim/network"
 	"odradek/sim/server"
 )

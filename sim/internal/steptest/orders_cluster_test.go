@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/wire"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 )
 
 // layout is the set of nodes of a cluster.

@@ -10,7 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 	"odradek/sim/server"
 )
 

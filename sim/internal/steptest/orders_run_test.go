@@ -11,12 +11,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
+	"odradek/sim/cluster"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"odradek/broker"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/cluster"
 )
 
 // Two voters lose their disks and found a second metadata history. Whether its log is shorter or

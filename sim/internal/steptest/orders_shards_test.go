@@ -11,8 +11,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/network"
 	"odradek/sim/server"
 )

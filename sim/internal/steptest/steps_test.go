@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 )
 
 // The numbers of nodes.

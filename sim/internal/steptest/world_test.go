@@ -9,12 +9,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/tiered/simobjects"
+	"odradek/dev/testkit/enumerate"
 	"odradek/sim"
+	"odradek/sim/cluster"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 const (

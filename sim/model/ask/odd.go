@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/testing/requestfuzz"
+	"odradek/sim/requestfuzz"
 )
 
 // makeOdd sets some fields to values that are legal on the wire but that no client library would

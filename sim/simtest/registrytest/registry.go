@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/labregistry"
-	"odradek/internal/schema"
+	"odradek/schema"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/labregistry"
 	"odradek/sim/simtest"
 	"odradek/sim/simtest/internal/control"
 )

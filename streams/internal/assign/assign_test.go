@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/client/gateway"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 const large = 100 * LagMax

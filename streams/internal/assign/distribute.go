@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Leader computes a group's assignments. The topology of the member that runs it plays no role.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // version builds a Version from subtopologies such as "a+b/2/h". They list the topics, the task

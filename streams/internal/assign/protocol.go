@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // The names of the group protocol. Messages have the consumer protocol's format, so that tools show

@@ -6,7 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Version describes a member's topology. Its task list has the tasks of each subtopology in turn,

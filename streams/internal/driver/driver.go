@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"

@@ -6,7 +6,7 @@ import (
 	"container/heap"
 	"fmt"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/task"
 	"odradek/streams/state"
 )

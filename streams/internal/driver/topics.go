@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
+	"odradek/netio/wait"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 

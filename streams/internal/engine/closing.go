@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

@@ -19,7 +19,7 @@
 // To watch the engine under faults, and to see the checks catch the planted bugs 250 to 259, run:
 //
 //	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test -v -run Faults ./examples/wordcount
-//	go run ./cmd/museum --known --only 250
+//	go run ./dev/museum --known --only 250
 //
 // Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go. The files
 // setup.go, offsets.go and growth.go keep the topology, the offsets and the topics consistent

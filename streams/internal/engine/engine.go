@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
 	"odradek/streams/state"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // checkInput fails if a task would skip deleted records to continue at logStartOffset. The task's

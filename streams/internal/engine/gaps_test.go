@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/engine"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/assign"

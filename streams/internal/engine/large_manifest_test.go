@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway/franz"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 )
 
 func TestManifestCanExceedTheRecordSizeLimit(t *testing.T) {

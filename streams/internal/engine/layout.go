@@ -6,7 +6,7 @@ import (
 	"hash/fnv"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/topics"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/recovery"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/task"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/core/protocol/ancestry"
+	"odradek/dev/testkit/suite"
 )
 
 func TestLosses(t *testing.T) {

@@ -3,7 +3,7 @@ package engine
 import (
 	"errors"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // maintain does the periodic work. Failed operations are retried in the next interval.

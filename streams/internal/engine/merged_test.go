@@ -11,9 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 

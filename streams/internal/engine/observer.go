@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/ancestry"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )

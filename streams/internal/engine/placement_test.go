@@ -3,7 +3,7 @@ package engine_test
 import (
 	"testing"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/task"

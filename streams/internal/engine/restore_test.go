@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/engine"

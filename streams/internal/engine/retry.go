@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
+	"odradek/netio/wait"
 )
 
 const (

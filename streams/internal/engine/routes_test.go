@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )

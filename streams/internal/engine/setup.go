@@ -7,7 +7,7 @@ import (
 	"reflect"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/recovery"
 	"odradek/streams/internal/topics"
 )

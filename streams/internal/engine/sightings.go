@@ -3,8 +3,8 @@ package engine
 import (
 	"fmt"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // shareSightings records the misplaced keys of stores for queries, and the keys of inputs that must

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"

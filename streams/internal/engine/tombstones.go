@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // A table keeps a deleted row forever if compaction removes the tombstone from its input before the

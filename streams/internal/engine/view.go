@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"

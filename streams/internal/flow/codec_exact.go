@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // exactHeader is the header in which the PostgreSQL source repeats some fields as text; see

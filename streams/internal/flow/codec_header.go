@@ -3,8 +3,8 @@ package flow
 import (
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/originheader"
+	"odradek/client/gateway"
+	"odradek/core/protocol/originheader"
 )
 
 // Prefixed is a codec whose data begins with a schema ID, which producers can move to a header.

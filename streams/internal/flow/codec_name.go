@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // Named is a codec of this library. Its name is persisted, so it must not change. Codecs with the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

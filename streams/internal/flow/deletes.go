@@ -4,7 +4,7 @@ import (
 	"errors"
 	"reflect"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

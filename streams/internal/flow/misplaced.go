@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const errNotCopartitioned gateway.PermanentError = "the inputs are not co-partitioned"

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // partitioners is a set of the default partitioners of common Kafka clients.

@@ -1,7 +1,7 @@
 package flow
 
 import (
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

@@ -1,8 +1,8 @@
 package flow
 
 import (
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

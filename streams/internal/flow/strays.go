@@ -3,7 +3,7 @@ package flow
 import (
 	"fmt"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/store"
 )
 

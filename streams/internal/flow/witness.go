@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

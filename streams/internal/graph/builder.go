@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // Builder is a topology under construction.

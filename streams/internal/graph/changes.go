@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // rename makes the state that the code calls name use the topic of an earlier name.

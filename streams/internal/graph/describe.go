@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // patternOrigin stands for every pattern among a state's origins, so that a pattern can be edited.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // LacksGrace records that the user has chosen no grace for the step that writes s. The remedy is

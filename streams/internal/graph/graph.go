@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // Graph is a valid topology. It is read-only, and its slices are in order of creation.

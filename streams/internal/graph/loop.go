@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // A loop is a repartition topic whose writers wait for the topic itself, to keep time order. Each

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

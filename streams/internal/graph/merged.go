@@ -3,7 +3,7 @@ package graph
 import (
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // MergedSuffix follows a store's name in the name of its merge topic.

@@ -3,7 +3,7 @@ package graph
 import (
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // order describes where records must keep their time order; see package watermark.

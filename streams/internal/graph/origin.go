@@ -3,7 +3,7 @@ package graph
 import (
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // Origin is a topic from which records reach a node within its task.

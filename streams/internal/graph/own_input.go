@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // checkOwnInputs rejects a step that needs the time order of a topic which the application both

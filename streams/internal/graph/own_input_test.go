@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 func read(b *Builder, topic *Topic) *Node {

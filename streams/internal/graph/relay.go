@@ -3,7 +3,7 @@ package graph
 import (
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // relaySuffix follows an input's name in the name of its relay topic.

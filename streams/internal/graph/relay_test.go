@@ -3,7 +3,7 @@ package graph_test
 import (
 	"testing"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // Carrier passes the records of an edge through a split topic.

@@ -3,7 +3,7 @@ package graph
 import (
 	"fmt"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const errKey gateway.PermanentError = "a row could not be found by its key"

@@ -3,7 +3,7 @@ package graph_test
 import (
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // truncateHeader marks the event with which the PostgreSQL source removes all earlier rows of a

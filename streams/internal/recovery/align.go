@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // checkpointsMax bounds the checkpoints that are kept of each changelog. At the default commit

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/ancestry"
 	"odradek/streams/internal/graph"
 )
 

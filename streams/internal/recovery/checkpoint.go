@@ -3,7 +3,7 @@ package recovery
 import (
 	"hash/crc32"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 )
 

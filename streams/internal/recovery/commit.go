@@ -3,8 +3,8 @@ package recovery
 import (
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/protocol/ancestry"
+	"odradek/core/protocol/ancestry"
 )
 
 // Extent is the part of a topic that a task has written, or has loaded into a global table.

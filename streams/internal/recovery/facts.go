@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 func TestFactsFitTheMetadata(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // differencesMax bounds the lines of an incident.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/ancestry"
 	"odradek/streams/internal/graph"
 )
 

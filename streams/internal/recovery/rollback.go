@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // confidence says whether undo records lead to the former state.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/ancestry"
 )
 
 // topic is a topic as the restore has left it. A missing one is zero.

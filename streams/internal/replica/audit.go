@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/store"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // ErrChangelogLost means that committed offsets refer to state that no longer exists.

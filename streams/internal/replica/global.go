@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/state"
 )

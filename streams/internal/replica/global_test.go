@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams/internal/graph"
 	"odradek/streams/state"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // ErrRecordsMissing is wrapped by errors about a changelog that has lost committed records.

@@ -3,7 +3,7 @@ package replica
 import (
 	"bytes"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // overlapOffsets is how many offsets before its checkpoint a store reads again. It allows for

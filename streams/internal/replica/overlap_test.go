@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestStateFromAnotherHistoryIsDiscarded(t *testing.T) {

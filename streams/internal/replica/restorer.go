@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"
 	"odradek/streams/state"

@@ -11,9 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"

@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // A store keeps a deleted key forever if compaction removes the tombstone before the store reads

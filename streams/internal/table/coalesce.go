@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"
 )

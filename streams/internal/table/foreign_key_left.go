@@ -3,7 +3,7 @@ package table
 import (
 	"bytes"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"
 )

@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/table"
 	"odradek/streams/streamstest"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/task"
 )

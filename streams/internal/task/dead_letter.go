@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // The headers of a dead letter. Kafka Streams uses the same names (KIP-1034).

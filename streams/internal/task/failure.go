@@ -6,8 +6,8 @@ import (
 	"runtime" //tidy:allow banned-import for the file and line in error messages
 	"strings"
 
+	"odradek/client/gateway"
 	"odradek/core/assert"
-	"odradek/internal/client/gateway"
 )
 
 // Failure mirrors streams.RecordError, which documents the fields.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Limits identifies output that the brokers would reject, before it is sent.

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // sizeLimit rejects records above a size.

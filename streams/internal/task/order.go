@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/watermark"
 )

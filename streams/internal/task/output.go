@@ -3,7 +3,7 @@ package task
 import (
 	"fmt"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/watermark"
 )
 

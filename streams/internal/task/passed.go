@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // passedHeader is the last header of a record that has passed filters before a relay topic, apart

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

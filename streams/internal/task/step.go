@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Step describes one unit of processing. Together with the task's state, it determines the result.

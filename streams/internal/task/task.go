@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
 
-	"odradek/internal/client/gateway"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/client/gateway"
+	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/streams/internal/graph"
 )
 

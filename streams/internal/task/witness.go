@@ -1,7 +1,7 @@
 package task
 
 import (
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

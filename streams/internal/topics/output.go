@@ -3,7 +3,7 @@ package topics
 import (
 	"fmt"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // CreateOutput returns the partition count of an output topic that the topology does not declare.

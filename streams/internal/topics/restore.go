@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/ancestry"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/ancestry"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/recovery"
 )

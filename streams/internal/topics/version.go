@@ -1,7 +1,7 @@
 package topics
 
 import (
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

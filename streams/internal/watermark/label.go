@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // A label is a record's last header. Its key has one byte, which Go decodes without allocating.

@@ -3,7 +3,7 @@ package watermark
 import (
 	"math"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 // Merger reads one partition of a repartition topic in time order.

@@ -3,7 +3,7 @@ package watermark
 import (
 	"encoding/binary"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 )
 
 const (

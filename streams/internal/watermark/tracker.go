@@ -1,6 +1,6 @@
 package watermark
 
-import "odradek/internal/client/gateway"
+import "odradek/client/gateway"
 
 // Snapshot is what one sample has found.
 type Snapshot struct {

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams/internal/store"
 	"odradek/streams/state"
 )

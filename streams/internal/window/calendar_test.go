@@ -7,7 +7,7 @@ import (
 	"time"
 	_ "time/tzdata"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams/state"
 )
 

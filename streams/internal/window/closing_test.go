@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // forgetClosing leaves a store as the first release would have written it.

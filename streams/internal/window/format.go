@@ -1,7 +1,7 @@
 package window
 
 import (
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/streams/internal/flow"
 )
 

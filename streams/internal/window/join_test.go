@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // pairer is a Joiner for values whose first byte identifies the record.

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/cmd/internal/measure"
+	"odradek/jepsen/measure"
 )
 
 // The bare cost of a codec or a cipher is the CPU time that it needs without a broker. That is the

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
+	"odradek/jepsen/process"
+	"odradek/netio/wait"
 )
 
 const (

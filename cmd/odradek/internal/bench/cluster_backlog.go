@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 const (

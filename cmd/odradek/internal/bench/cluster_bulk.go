@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
+	"odradek/jepsen/measure"
 )
 
 // bulkBench holds the flags of bench bulk.

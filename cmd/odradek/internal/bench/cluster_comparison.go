@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
-	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
+	"odradek/jepsen/measure"
+	"odradek/netio/wait"
 )
 
 // resumeTime is the wait between resuming a paused cluster and measuring it. The cluster needs it

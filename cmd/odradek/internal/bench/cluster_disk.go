@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // distanceBench holds the flags of bench distance.

@@ -13,7 +13,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 // The classes behind kafka-producer-perf-test, kafka-consumer-perf-test and kafka-e2e-latency.

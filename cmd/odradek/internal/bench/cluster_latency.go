@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/jepsen/measure"
+	"odradek/netio/wait"
 )
 
 // The phases of bench latency, in the order of measurement.

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
+	"odradek/jepsen/measure"
 )
 
 const (

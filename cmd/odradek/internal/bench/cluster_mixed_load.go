@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // reportInterval is the time between the progress reports of a consumer.

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
+	"odradek/jepsen/process"
+	"odradek/netio/wait"
 )
 
 // cores calls work, and returns the average number of cores that all nodes used in the meantime.

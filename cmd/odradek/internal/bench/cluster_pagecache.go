@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
+	"odradek/netio/wait"
 )
 
 // partitionsBench holds the flags and the results of bench partitions.

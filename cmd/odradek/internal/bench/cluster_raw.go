@@ -4,8 +4,8 @@ import (
 	"context"
 	"net"
 
-	"odradek/internal/base/units"
-	"odradek/internal/client/rawconn"
+	"odradek/client/rawconn"
+	"odradek/core/base/units"
 )
 
 // prebuiltLoad describes raw connections that each send the same batch repeatedly.

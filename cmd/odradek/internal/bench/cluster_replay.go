@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
-	"odradek/internal/base/units"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
+	"odradek/jepsen/measure"
+	"odradek/jepsen/process"
 )
 
 // The sources from which bench replay reads, in the order of measurement.

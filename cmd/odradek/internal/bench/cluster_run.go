@@ -18,8 +18,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
-	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/jepsen/measure"
 )
 
 // clusterCommands returns the subcommands of `odradek bench` that start a cluster.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // runCluster runs a cluster benchmark with one shard per node, and returns its first row.

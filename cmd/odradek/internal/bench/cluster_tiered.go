@@ -16,14 +16,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawconn"
-	"odradek/internal/client/s3client"
+	"odradek/jepsen/measure"
+	"odradek/netio/objectstore/s3client"
+	"odradek/netio/wait"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
+	"odradek/netio/wait"
 )
 
 // downloadCost is what a node has downloaded.

@@ -20,11 +20,11 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/testserver"
-	"odradek/internal/tiered/objectstore"
-	"odradek/internal/tiered/remote"
+	"odradek/jepsen/testserver"
+	"odradek/netio/objectstore"
+	"odradek/netio/wait"
 )
 
 const (

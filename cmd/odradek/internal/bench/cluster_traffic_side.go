@@ -10,11 +10,11 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/cmd/internal/measure"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
+	"odradek/jepsen/measure"
+	"odradek/jepsen/process"
+	"odradek/netio/wait"
 )
 
 // segmentLagMax exceeds the time for which a running node keeps batches out of their segments.

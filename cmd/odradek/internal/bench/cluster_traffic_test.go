@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"odradek/core/batch"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestEventsAreRepeatableJSON(t *testing.T) {

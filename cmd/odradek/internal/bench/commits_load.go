@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/client/rawconn"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/client/rawconn"
 	"odradek/netio"
 )
 

@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/core/base/units"
 	"odradek/core/batch"
-	"odradek/internal/base/units"
-	"odradek/internal/client/rawconn"
+	"odradek/jepsen/measure"
 )
 
 const (

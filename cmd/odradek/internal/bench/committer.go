@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
 	"odradek/core/env"
-	"odradek/internal/client/rawconn"
 )
 
 // committer commits offsets sequentially on one connection. To keep the client's cost low, it

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/client/rawconn"
 )
 
 const (

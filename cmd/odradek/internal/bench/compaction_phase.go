@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 // compactionPhase holds the measurements before or during compaction.

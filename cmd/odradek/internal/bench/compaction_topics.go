@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // createTopics creates the topics and finds their leaders. A min.cleanable.dirty.ratio of 1

@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // `odradek bench growth` measures what a broker pays for state and requests that clients make

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
+	"odradek/jepsen/process"
+	"odradek/netio/wait"
 )
 
 // memorySampleInterval is the time between samples of memory. The kernel records only the peak of

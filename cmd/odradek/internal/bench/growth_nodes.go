@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/testing/loopback"
 	"odradek/jepsen/live"
 	"odradek/netio/certs"
+	"odradek/netio/loopback"
 )
 
 const (

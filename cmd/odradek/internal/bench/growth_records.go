@@ -9,11 +9,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
+	"odradek/client/rawfetch"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawconn"
-	"odradek/internal/client/rawfetch"
+	"odradek/netio/wait"
 )
 
 const (

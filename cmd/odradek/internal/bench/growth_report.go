@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // The targets that the column "missed" refers to.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

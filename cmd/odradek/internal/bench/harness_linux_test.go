@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/serve"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // TestMain lets the benchmarks run the test binary as their nodes and probes.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
 )
 
 // usage is the resource usage of a local process.

@@ -14,11 +14,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawconn"
+	"odradek/netio/wait"
 )
 
 const (

@@ -13,12 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/security"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/jepsen/measure"
+	"odradek/netio/wait"
 )
 
 // greedyClientID is the client ID for which `odradek bench quota` sets a quota.

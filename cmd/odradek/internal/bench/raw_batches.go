@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"odradek/client/rawconn"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/client/rawconn"
 )
 
 // Load over raw connections costs the client less CPU than a client library. It does not retry or

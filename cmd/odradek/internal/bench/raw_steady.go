@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawconn"
+	"odradek/netio/wait"
 )
 
 const (

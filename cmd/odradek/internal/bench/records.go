@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
-	"odradek/internal/client/rawconn"
+	"odradek/core/base/units"
 )
 
 // recordsTopic is the topic of `odradek bench records`.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/client/rawconn"
 )
 
 // recordsWorker writes and reads one partition, in which every batch is identical.

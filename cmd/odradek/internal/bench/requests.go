@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
+	"odradek/client/rawfetch"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/client/rawconn"
-	"odradek/internal/client/rawfetch"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // leaderPoll is the interval between checks for the leaders of a new topic.

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // transactionsTopic is the topic of `odradek bench transactions`.

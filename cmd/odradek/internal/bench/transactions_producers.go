@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/wait"
-	"odradek/internal/client/rawconn"
+	"odradek/netio/wait"
 )
 
 // transactionalProducer is one producer of `odradek bench transactions`.

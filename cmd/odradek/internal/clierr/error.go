@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
 )
 
 // ErrMissingResult means that a response omits a resource that the request named.

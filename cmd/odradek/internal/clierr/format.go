@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
 )
 
 // Format returns the message of an error, followed by a hint line if there is a known remedy.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // hints maps error codes to remedies.

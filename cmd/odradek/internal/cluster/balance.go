@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/rebalance"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin/rebalance"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
 )
 
 // reassignOptions holds the flags of `cluster balance` and `cluster drain`.

@@ -3,7 +3,7 @@
 //
 // `odradek cluster` (cluster.go) has health checks, balancing and draining (balance.go, drain.go,
 // plan*.go), node removal, disaster recovery, a local trial cluster (start.go), and the controls of
-// self-healing (healing*.go, on top of internal/admin/selfheal). The other commands are:
+// self-healing (healing*.go, on top of client/admin/selfheal). The other commands are:
 //
 //	reassignments*.go   move replicas between brokers
 //	leaders*.go         show and elect partition leaders

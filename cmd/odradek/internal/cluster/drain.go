@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
+	"odradek/client/admin/rebalance"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/rebalance"
-	"odradek/internal/admin/selfheal"
 )
 
 // replansMax bounds how often a drain plans again for the replicas that are still on its node.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
 )
 
 // FeaturesCommand returns `odradek features`.

@@ -5,11 +5,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
-	"odradek/internal/admin/selfheal"
 )
 
 func excludeCommand(k *connection.Connector) *cobra.Command {

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin/selfheal"
 )
 
 func modeCommand(k *connection.Connector) *cobra.Command {

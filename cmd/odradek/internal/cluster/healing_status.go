@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
-	"odradek/internal/protocol/healing"
+	"odradek/core/base/units"
+	"odradek/core/protocol/healing"
 )
 
 // The text form lists only the first planned and ended moves.

@@ -7,8 +7,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/kafka"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing"
+	"odradek/core/placement"
+	"odradek/core/protocol/healing"
 )
 
 func TestHeadlineExplainsEachState(t *testing.T) {

@@ -3,11 +3,11 @@ package cluster
 import (
 	"fmt"
 
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing"
+	"odradek/core/base/units"
+	"odradek/core/placement"
+	"odradek/core/protocol/healing"
 )
 
 func moveTable(moves []healing.Move, omitted ...string) *cli.Table {

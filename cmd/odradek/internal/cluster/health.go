@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // probeTimeout is how long a broker may take to respond, unless --timeout is given.

@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/admin"
-	"odradek/internal/protocol/healing"
+	"odradek/core/protocol/healing"
 )
 
 func TestHealth(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
 )
 
 func leadersDescribeCommand(k *connection.Connector) *cobra.Command {

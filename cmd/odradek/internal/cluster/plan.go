@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/client/admin"
+	"odradek/client/admin/rebalance"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
-	"odradek/internal/admin/rebalance"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
-	"odradek/internal/placement"
+	"odradek/core/base/units"
+	"odradek/core/placement"
 )
 
 // plan computes the moves, and prints the notes on them.

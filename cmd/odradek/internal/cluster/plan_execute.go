@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/admin/rebalance"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin/rebalance"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // sizesInterval is both the interval between requests for replica sizes and their timeout.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
+	"odradek/client/admin/rebalance"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
-	"odradek/internal/admin/rebalance"
 )
 
 // A cluster has one throttle, which records no owner. One that has a single rate and limits an

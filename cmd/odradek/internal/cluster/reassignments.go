@@ -9,15 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
-	"odradek/internal/protocol/healing"
+	"odradek/core/base/units"
+	"odradek/core/protocol/healing"
 )
 
 // ReassignmentsCommand returns `odradek reassignments`.

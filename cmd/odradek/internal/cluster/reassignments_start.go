@@ -11,13 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // planBytesMax is enough for a plan of several hundred thousand partitions.

@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func reassignmentsWaitCommand(k *connection.Connector) *cobra.Command {

@@ -9,16 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/broker/quorum"
+	"odradek/client/admin"
+	"odradek/client/admin/selfheal"
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/storage"
+	"odradek/controller/quorum"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
 )
 
 func recoverCommand(k *connection.Connector) *cobra.Command {

@@ -11,13 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/storage"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
 )
 
 // recoveryPollInterval is the pause between two checks of the recovered partitions.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/broker/quorum"
+	"odradek/controller/quorum"
 	"odradek/core/kafka"
 )
 

@@ -10,12 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
 )
 
 func removeCommand(k *connection.Connector) *cobra.Command {

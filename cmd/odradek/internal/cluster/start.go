@@ -25,8 +25,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/servers"
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
 	"odradek/jepsen/live"
+	"odradek/node/logging"
 )
 
 // controllerPortOffset is the distance from a node's client port to its controller port.

@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestANodeThatOnlyListensIsNotAnnounced(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // VotersCommand returns `odradek voters`.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const waitHelp = `Wait until the cluster has fully recovered. Run it between the steps of a rolling

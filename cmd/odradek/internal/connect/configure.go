@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/impact"
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
-	"odradek/internal/client/connectapi"
+	"odradek/core/base/units"
 )
 
 func configCommand(c *cli.Console) *cobra.Command {

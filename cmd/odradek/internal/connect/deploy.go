@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/client/connectapi"
 )
 
 const updateHint = "pass --update to replace its settings"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 func TestAFileWithASaltDoesNotOmitItsMaskedSetting(t *testing.T) {

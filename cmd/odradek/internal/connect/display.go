@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // reportInterval is the minimum time between a connector's progress reports when there is no

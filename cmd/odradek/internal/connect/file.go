@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/client/connectapi"
 )
 
 // definition is a connector's configuration and the file that it was read from.

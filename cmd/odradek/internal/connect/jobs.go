@@ -9,12 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/connectapi"
 )
 
 // job is a connector for `connect run`.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
-	"odradek/internal/security/httpguard"
+	"odradek/netio/httpguard"
 )
 
 const (

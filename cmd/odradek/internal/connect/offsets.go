@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/client/connectapi"
 )
 
 func offsetsCommand(c *cli.Console) *cobra.Command {

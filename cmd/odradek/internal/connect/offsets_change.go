@@ -8,12 +8,12 @@ import (
 	"net/http"
 	"slices"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
-	"odradek/internal/client/connectapi"
+	"odradek/core/base/units"
 )
 
 func alterOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard, path string) error {

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/client/connectapi"
 )
 
 const runHelp = `

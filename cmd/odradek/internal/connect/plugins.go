@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
-	"odradek/internal/client/connectapi"
 )
 
 func pluginsCommand(c *cli.Console) *cobra.Command {

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/clientconfig"
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/client/clientconfig"
-	"odradek/internal/client/connectapi"
 )
 
 // configuresWorker reports whether properties without a connector.class are those of a worker.

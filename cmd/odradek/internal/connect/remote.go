@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/client/connectapi"
 )
 
 // remote holds the flags and the client of a command that calls a worker's REST API.

@@ -12,11 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/client/connectapi"
 )
 
 func runCommand(c *cli.Console) *cobra.Command {

@@ -11,13 +11,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/env"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.

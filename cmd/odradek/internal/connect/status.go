@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/client/connectapi"
 )
 
 func listCommand(c *cli.Console) *cobra.Command {

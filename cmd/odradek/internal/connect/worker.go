@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/connect/worker"
 	"odradek/core/env"
-	"odradek/internal/client/connectapi"
 )
 
 const listenDefault = connection.WorkerDefault

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin/impact"
 )
 
 // Change is an operation that may need confirmation.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/rawconn"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/rawconn"
-	"odradek/internal/security/kerberos"
+	"odradek/netio/kerberos"
 )
 
 // ErrSASLRequired is the cause of the error that Diagnose returns if the listener requires SASL and

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"odradek/internal/client/rawconn"
+	"odradek/client/rawconn"
 )
 
 // Dialer is the type of Connector.Dial.

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/clientconfig"
-	"odradek/internal/security/kerberos"
+	"odradek/netio/kerberos"
 )
 
 // renewDelay is how long a command runs before it starts to renew its tickets in the background.

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/client/clientconfig"
 )
 
 // The properties for settings that Kafka's clients lack.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/clientconfig"
 )
 
 // profileDraft holds the flags that describe a new profile.

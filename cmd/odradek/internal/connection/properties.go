@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/client/clientconfig"
 )
 
 // librdkafkaNames maps librdkafka's property names to those of the Java client.

@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema/client"
 	"odradek/netio/certs"
+	"odradek/schema/client"
 )
 
 // Registry is a client of the schema registry that the flags select.

@@ -12,9 +12,9 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/base/wait"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/netio/wait"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // RegistryRetryInterval is the pause after a request to an unavailable registry.

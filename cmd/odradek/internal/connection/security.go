@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"odradek/client/clientconfig"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/clientconfig"
-	"odradek/internal/security/kerberos"
 	"odradek/netio/certs"
+	"odradek/netio/kerberos"
 )
 
 const mechanismDefault = "SCRAM-SHA-256"

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // stallTimeout is how long a request may wait for its response before the quorum is checked.

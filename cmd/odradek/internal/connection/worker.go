@@ -8,11 +8,11 @@ import (
 	"strings"
 	"sync"
 
+	"odradek/client/connectapi"
+	"odradek/client/saslcheck"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/security/saslcheck"
 	"odradek/netio/certs"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/admin/queue"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin"
+	"odradek/client/admin/queue"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

@@ -4,8 +4,8 @@ import (
 	"crypto/tls"
 	"net/netip"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // Config configures a Server. Only Address is required.

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // The section for Kafka Connect calls the REST API of the one worker that the operator configured,

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/connectapi"
+	"odradek/client/saslcheck"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/security/saslcheck"
 )
 
 // Connect has no ACLs, so the console requires these operations on the cluster resource instead.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // submittedName returns the connector's name in the form that creates it, if it is readable.

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // connectorDetailPage is the data of a connector's tabs.

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
-	"odradek/internal/client/connectapi"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // connectorAction is a call to the worker that changes the named connector.

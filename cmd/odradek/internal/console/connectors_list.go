@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
 )
 
 // connectorSummary is a connector's row in the list, and the heading of its pages.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/admin"
-	"odradek/internal/client/connectapi"
+	"odradek/client/admin"
+	"odradek/client/connectapi"
 )
 
 var (

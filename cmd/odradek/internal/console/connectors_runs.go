@@ -3,9 +3,9 @@ package console
 import (
 	"context"
 
+	"odradek/client/admin"
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/client/connectapi"
 )
 
 // readRuns returns the connectors of `connect run`. The ACLs of their topics apply.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 func TestMask(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"odradek/client/connectapi"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

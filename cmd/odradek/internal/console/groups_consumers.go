@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"math"
 
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/queue"
 )
 
 // pageFetchesMax limits the fetches from a dead-letter topic for one page.

@@ -1,8 +1,8 @@
 package console
 
 import (
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/impact"
 )
 
 func deleteGroup(r *web.Request, s groupSubject) error {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // atLeast is the prefix for a displayed value that is only a lower bound.

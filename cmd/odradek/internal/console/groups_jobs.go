@@ -6,11 +6,11 @@ import (
 	"errors"
 	"slices"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // countFetchesMax limits the fetches with which each live update counts dead letters.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/admin/lag"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/lag"
 )
 
 // lagPage is the data of a group's main tab. The lag figures are filled in only by a live update,

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
 )
 
 func TestFigures(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/admin/queue"
 )
 
 // groupListPage is a table of groups.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
 )
 
 type membersPage struct {

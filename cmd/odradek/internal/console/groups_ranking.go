@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"odradek/client/admin/lag"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/lag"
 )
 
 const (

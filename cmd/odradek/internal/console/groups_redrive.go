@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func redrive(r *web.Request, s groupSubject) error {

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // resetPartitionsMax limits a reset, because its preview shows every partition.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
+	"odradek/client/admin/queue"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // queueValueBytesMax bounds the value of a setting. The longest valid value is a topic name.

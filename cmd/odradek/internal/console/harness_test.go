@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // visitor sends requests to the pages as one session.

@@ -4,14 +4,14 @@ import (
 	"errors"
 	"html/template"
 
+	"odradek/client/admin"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/selfheal"
-	"odradek/internal/protocol/healing"
+	"odradek/core/protocol/healing"
 )
 
 // The section for self-healing has the status, and the mode and maintenance pause
-// (healing_controls.go). The operations are in internal/admin/selfheal.
+// (healing_controls.go). The operations are in client/admin/selfheal.
 
 const healingPath = "/healing"
 

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"net/http"
 
+	"odradek/client/admin/impact"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/impact"
-	"odradek/internal/admin/selfheal"
 )
 
 // healingPreparation validates a form, and describes its change for the audit log.

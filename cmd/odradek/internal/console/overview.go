@@ -5,9 +5,9 @@ import (
 	"html/template"
 	"regexp"
 
+	"odradek/client/admin"
+	"odradek/client/admin/selfheal"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/selfheal"
 )
 
 // The front page and the page of each node show a snapshot of the cluster. Each session has a

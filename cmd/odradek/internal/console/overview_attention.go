@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const freeSpace = "Delete topics or records, lower retention.ms or retention.bytes, or add space."

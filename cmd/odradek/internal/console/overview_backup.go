@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
 )
 
 type backupPage struct {

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
 )
 
 // diskWarningPercent is the usage from which a disk needs attention.

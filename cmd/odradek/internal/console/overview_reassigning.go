@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // checkReassignments counts the ongoing reassignments, and removes the under-replication that they

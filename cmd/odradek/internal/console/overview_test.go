@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
 )
 
 func TestTrafficHasNoSpikes(t *testing.T) {

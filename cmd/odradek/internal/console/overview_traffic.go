@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/client/admin"
+	"odradek/core/base/units"
 )
 
 // busiestMax is the length of the list of busiest topics.

@@ -19,11 +19,11 @@ import (
 	"odradek/cmd/odradek/internal/console/access"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/env"
-	"odradek/internal/schema"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/telemetry/logging"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/node/logging"
 	"odradek/node/nodetest"
+	"odradek/schema"
+	"odradek/schema/registry/registrytest"
 )
 
 // wholeConsole sends requests through all layers of a Server, with the same headers each time.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/protocol/healing"
+	"odradek/core/base/units"
+	"odradek/core/protocol/healing"
 )
 
 // The section for moving replicas between brokers has progress and cancellation, plans

@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // planPartitionsMax keeps a review to one page, and a plan to one request to the controller.

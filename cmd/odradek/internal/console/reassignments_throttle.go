@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // parseLimit parses a positive size per second. It returns 0 for empty text.

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/connectapi"
-	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/api"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/security/saslcheck"
-	"odradek/internal/testing/suite"
+	"odradek/client/connectapi"
+	"odradek/client/saslcheck"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
+	"odradek/schema/registry"
+	"odradek/schema/registry/api"
+	"odradek/schema/registry/registrytest"
 )
 
 const registerForm = "subject=orders-value&schema=%22string%22"

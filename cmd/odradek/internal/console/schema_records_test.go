@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
+	"odradek/schema"
+	"odradek/schema/registry/registrytest"
+	"odradek/schema/serde"
 )
 
 // schemaTopic is a topic of one partition, and a registry in which its values are orders with ID 1.

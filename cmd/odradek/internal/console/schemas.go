@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // The section for schemas works with Odradek's registry, or any other with Confluent's REST API.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // deleteSchema deletes the version in the field "version", or else the subject. The field

@@ -2,8 +2,8 @@ package console
 
 import (
 	"odradek/cmd/odradek/internal/console/records"
-	"odradek/internal/schema"
-	"odradek/internal/schema/formats"
+	"odradek/schema"
+	"odradek/schema/formats"
 )
 
 // diffLinesMax bounds the elements that a browser lays out.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // versionHistory has the version numbers of a subject in ascending order. All is not empty, and

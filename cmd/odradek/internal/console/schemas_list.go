@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // lookupsMax bounds the concurrent requests of one page.

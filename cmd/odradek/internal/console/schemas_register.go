@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
 )
 
 // codeNoSubject is the registry's error code for a subject that does not exist.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 const (

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
 	"odradek/node/nodetest"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // testRegistry is a schema registry that counts its requests, and can fail.

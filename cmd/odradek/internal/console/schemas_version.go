@@ -11,9 +11,9 @@ import (
 
 	"odradek/cmd/odradek/internal/console/records"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"html/template"
 	"strings"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/acl"
-	"odradek/internal/admin/impact"
 )
 
 // The section for security has SCRAM users, ACLs and client quotas.

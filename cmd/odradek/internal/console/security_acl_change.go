@@ -12,12 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/acl"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
 )
 
 // aclReview is the page that confirms an ACL change.

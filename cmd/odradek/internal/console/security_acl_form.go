@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/core/acl"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 // nameBytesMax is the length of the longest string in a Kafka request.

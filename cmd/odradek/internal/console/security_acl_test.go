@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/admin"
 	"odradek/core/acl"
-	"odradek/internal/admin"
 )
 
 func TestBindingIsExact(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/acl"
-	"odradek/internal/admin"
 )
 
 type aclsPage struct {

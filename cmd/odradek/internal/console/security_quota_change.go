@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/quota"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 // quotaForm is the data of quota_form.html. Entity is nil if the user must enter it in the form.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin/impact"
 	"odradek/core/quota"
-	"odradek/internal/admin/impact"
 )
 
 var (

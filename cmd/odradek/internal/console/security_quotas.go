@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/quota"
-	"odradek/internal/admin"
 )
 
 // quotaField describes one kind of quota in forms and tables.

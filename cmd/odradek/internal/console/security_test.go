@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
 	"odradek/node/nodetest"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
 )
 
 func listUsers(r *web.Request) error {

@@ -15,9 +15,9 @@ import (
 
 	"odradek/cmd/odradek/internal/console/access"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/wait"
-	"odradek/internal/security/httpguard"
-	"odradek/internal/telemetry/logging"
+	"odradek/netio/httpguard"
+	"odradek/netio/wait"
+	"odradek/node/logging"
 )
 
 const (

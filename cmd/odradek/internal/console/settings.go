@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // The settings of a topic or broker are prepared for display here. The value of a sensitive setting

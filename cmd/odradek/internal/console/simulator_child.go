@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // The limits of one run. A typical one takes a few seconds and writes a few megabytes.

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 // The section for topics has the list, and the pages that create, configure, repartition and delete

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/impact"
 )
 
 func newTopicForm(r *web.Request, rejected error) error {

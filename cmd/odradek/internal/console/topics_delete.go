@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/impact"
 )
 
 // confirmTopicDeletion returns nil if the request is a POST that confirms deleting the topic.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func deleteRecordsForm(r *topicRequest) error {

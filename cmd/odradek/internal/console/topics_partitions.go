@@ -8,11 +8,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
 )
 
 type topicPartition struct {

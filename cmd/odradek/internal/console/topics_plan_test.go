@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 func TestParseSettings(t *testing.T) {

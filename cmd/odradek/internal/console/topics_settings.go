@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // topicValueBytesMax is the protocol's limit for a string.

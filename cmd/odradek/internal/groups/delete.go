@@ -13,14 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {

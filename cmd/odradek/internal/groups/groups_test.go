@@ -12,12 +12,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/core/base/units"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 func TestResetRule(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
 )
 
 // The group states and types, in Kafka's spelling.

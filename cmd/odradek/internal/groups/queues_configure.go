@@ -15,14 +15,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/impact"
+	"odradek/client/admin/queue"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin/impact"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // off is the flag value that disables backoff or dead letters.

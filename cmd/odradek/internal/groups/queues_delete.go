@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/impact"
+	"odradek/client/admin/lag"
+	"odradek/client/admin/queue"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin/impact"
-	"odradek/internal/admin/lag"
-	"odradek/internal/admin/queue"
 )
 
 func queueDeleteCommand(k *connection.Connector) *cobra.Command {

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
+	"odradek/client/admin/queue"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 type queueDescribeOptions struct {

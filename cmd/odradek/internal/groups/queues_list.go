@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/queue"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin/queue"
 )
 
 func queueListCommand(k *connection.Connector) *cobra.Command {

@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
+	"odradek/client/admin/queue"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin"
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 // lockRetryInterval is the pause between attempts to start while another redrive is running.

@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 type queueResetOptions struct {

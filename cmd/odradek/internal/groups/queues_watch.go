@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/admin/queue"
-	"odradek/internal/base/wait"
+	"odradek/client/admin/queue"
+	"odradek/netio/wait"
 )
 
 const (

@@ -20,7 +20,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/records"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -11,14 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
+	"odradek/client/admin/lag"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/admin/lag"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 type resetOptions struct {

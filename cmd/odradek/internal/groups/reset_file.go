@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/controller"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // planBytesMax limits the size of an offsets file. It is enough for a million partitions.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
 )
 
 // resets resolves the selected partitions and computes their new offsets.

@@ -3,10 +3,10 @@ package groups
 import (
 	"time"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // resetFlags select the reset rule. The --to-* flags of Kafka's tool are accepted but hidden,

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
+	"odradek/client/manifest"
 )
 
 // errUnknownApp means that the cluster has no trace of a streams application with the given ID.

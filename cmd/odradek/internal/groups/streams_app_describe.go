@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/admin"
-	"odradek/internal/admin/lag"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/admin"
+	"odradek/client/admin/lag"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // appPart is a topic or a pattern of an application.

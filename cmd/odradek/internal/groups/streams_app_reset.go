@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // errAppRunning means that the application's group has members.

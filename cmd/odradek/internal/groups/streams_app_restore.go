@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 )
 
 // planAcceptance returns the steps that accept the latest incident.

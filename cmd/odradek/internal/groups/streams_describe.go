@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func streamsDescribeCommand(k *connection.Connector) *cobra.Command {

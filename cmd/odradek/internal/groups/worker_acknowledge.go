@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // ackGap acknowledges offsets that have no record.

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/client/rawfetch"
+	"odradek/client/admin"
+	"odradek/client/rawfetch"
 )
 
 // fetch acquires at most limit jobs. If one partition fails, it returns that error together with

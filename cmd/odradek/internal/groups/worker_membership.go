@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/base/wait"
+	"odradek/client/admin"
+	"odradek/netio/wait"
 )
 
 // membership sends heartbeats, and routes the assigned partitions to the sessions of their leaders.

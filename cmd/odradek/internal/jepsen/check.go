@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/checker"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/checker"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestCheckExitStatuses(t *testing.T) {

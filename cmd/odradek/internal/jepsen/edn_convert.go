@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/lab/history"
+	"odradek/jepsen/history"
 )
 
 // The history.edn of Jepsen's and Maelstrom's Kafka workloads is converted to events in three

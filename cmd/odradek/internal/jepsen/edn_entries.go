@@ -8,7 +8,7 @@ import (
 	"time"
 	"unique"
 
-	"odradek/internal/lab/history"
+	"odradek/jepsen/history"
 )
 
 // ednEntry is an invocation or a completion in Jepsen's history.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/checker"
 )
 
 func checkText(t *testing.T, text string) (*checker.Report, error) {

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
 	"odradek/cmd/odradek/internal/cluster"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/jepsen/check"
 	"odradek/jepsen/live"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
 )
 
 // managedSettings place a Kafka node in the test's cluster and directory.

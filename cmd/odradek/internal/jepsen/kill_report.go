@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
 )
 

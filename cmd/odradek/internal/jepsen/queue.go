@@ -11,7 +11,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/cluster"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/jepsen/live"
 )
 

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
-	"odradek/internal/lab/history"
+	"odradek/jepsen/history"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 

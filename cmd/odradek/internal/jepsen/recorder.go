@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/recording"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/recording"
+	"odradek/netio/wait"
 )
 
 // A recorder writes the history of a workload on a cluster whose faults someone else injects.

@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawfetch"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/recording"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/recording"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/lab/history/historytest"
-	"odradek/internal/lab/history/recording"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/checker"
+	"odradek/jepsen/history/historytest"
+	"odradek/jepsen/history/recording"
 	"odradek/node/nodetest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/lab/history"
+	"odradek/jepsen/history"
 )
 
 const (

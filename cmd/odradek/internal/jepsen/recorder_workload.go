@@ -7,9 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/history/recording"
+	"odradek/jepsen/history"
+	"odradek/jepsen/history/recording"
+	"odradek/netio/wait"
 )
 
 const (

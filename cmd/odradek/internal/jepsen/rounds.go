@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // selectFaults validates --faults, whose default is all known faults.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/lab/course"
+	"odradek/lab/course"
+	"odradek/sim/seedrun"
 )
 
 // To grade a code lab, the tests of one package are compiled with the student's function in place

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/lab/course"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/lab/course"
 )
 
 const root = "../../../.."

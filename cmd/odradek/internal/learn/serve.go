@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/servers"
 	"odradek/cmd/odradek/internal/simlab"
-	"odradek/internal/lab/playground"
-	"odradek/internal/lab/playground/site"
+	"odradek/lab/playground"
+	"odradek/lab/playground/site"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/lab/course"
-	"odradek/internal/lab/scenario"
+	"odradek/lab/course"
+	"odradek/lab/scenario"
 )
 
 // The statuses of a grade.

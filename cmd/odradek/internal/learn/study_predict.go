@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab/course"
+	"odradek/lab/course"
 )
 
 func predictCommand(c *cli.Console) *cobra.Command {

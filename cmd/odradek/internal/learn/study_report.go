@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab/course"
+	"odradek/lab/course"
 )
 
 // report prints a grade. Unless it is the only one, it omits the goals that were reached.

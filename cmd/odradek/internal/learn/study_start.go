@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab/course"
+	"odradek/lab/course"
 )
 
 func startCommand(c *cli.Console) *cobra.Command {

@@ -13,8 +13,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/lab/course"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/lab/course"
 )
 
 // learn runs a subcommand, checks its exit status and parts of its output, and returns the output.

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/core/acl"
-	"odradek/internal/admin"
 )
 
 // readACLs reads the ACLs if some broker would ignore their CIDR ranges.

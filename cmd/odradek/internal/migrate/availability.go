@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
 )
 
 func (c *checker) checkHealth() {

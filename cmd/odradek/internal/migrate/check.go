@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
 )
 
 // findingStatus is the severity of a finding.

@@ -15,10 +15,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker"
+	"odradek/client/admin"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 const nodeSettings = `node.id=1

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/units"
 )
 
 // verdict describes how Odradek treats one config.

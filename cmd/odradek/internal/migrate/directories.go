@@ -11,11 +11,11 @@ import (
 	"slices"
 	"syscall"
 
+	"odradek/client/admin"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 const (

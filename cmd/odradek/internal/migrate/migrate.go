@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/internal/serve"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // Command returns `odradek migrate`.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/admin"
 )
 
 // loadSettings loads the settings as a starting node does. After a failure it retries without the

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/queue"
+	"odradek/client/admin/queue"
 )
 
 // checkDeadLetters reports the share groups whose dead letters cannot be written. Apache Kafka

@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
 )
 
 // cluster holds the state that the brokers report.

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/security/kerberos"
-	"odradek/internal/security/nodelogin"
 	"odradek/netio/certs"
+	"odradek/netio/kerberos"
+	"odradek/node/nodelogin"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/broker"
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // kafkaLevelMin is the highest metadata.version of Kafka 3.9, the oldest supported peer.

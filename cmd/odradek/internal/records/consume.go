@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawfetch"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/client/rawfetch"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // sink prints records in the selected output format.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/schema/serde"
+	"odradek/schema/serde"
 )
 
 // hintRecordsMax is how many records are inspected for a schema ID. Among many binary keys, such as

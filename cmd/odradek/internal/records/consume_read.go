@@ -9,12 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/rawfetch"
+	"odradek/client/truncation"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
-	"odradek/internal/client/rawfetch"
-	"odradek/internal/client/truncation"
+	"odradek/core/base/units"
 )
 
 // idleWait is the poll timeout, after which skipGaps checks the unfinished partitions.

@@ -4,9 +4,9 @@ import (
 	"io"
 	"testing"
 
+	"odradek/client/rawfetch"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/client/rawfetch"
 )
 
 func TestBatchErrorHasARemedy(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/rawfetch"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/client/rawfetch"
 )
 
 // openTransactions has the offsets of a partition's open transactions, by producer ID.

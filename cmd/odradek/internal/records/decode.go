@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/base/units"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/core/base/units"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // warningsMax is how many undecodable keys and values are reported one by one.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // FileFormat lets another command read a file of records as `odradek produce` does.

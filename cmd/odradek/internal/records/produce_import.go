@@ -14,8 +14,8 @@ import (
 	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/recordjson"
 )
 
 // importer implements --json.

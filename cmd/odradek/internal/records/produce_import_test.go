@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Parsing a record takes dozens of allocations, so their number shows how much work a pass does.

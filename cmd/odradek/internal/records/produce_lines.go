@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync/atomic"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // notes collects the choices made about the input that the user may not expect. The fields are

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/client/admin"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 const orderFlag = "oneof-fields-last"

@@ -8,12 +8,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin"
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
+	"odradek/schema"
+	"odradek/schema/protobuf"
+	"odradek/schema/serde"
 )
 
 func TestKeysHaveTheOrderOfTheirTopic(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/schema"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/client/admin/recordjson"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 func TestEncodingAMirroredRecord(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/recordjson"
 )
 
 // lineParser converts input lines to records.

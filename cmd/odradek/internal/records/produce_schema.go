@@ -13,15 +13,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/schemas"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/contract"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 // sameSchema is the value of --key-schema and --value-schema that takes the schema from each

@@ -16,7 +16,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // markerPollInterval is how often awaitMarkers checks whether the transaction markers have been

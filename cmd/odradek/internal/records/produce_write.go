@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 // slabRecords is how many records are allocated at once.

@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/coordinator/txn/record"
-	"odradek/internal/admin"
 )
 
 func transactionsListCommand(k *connection.Connector) *cobra.Command {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/impact"
 )
 
 // annotation marks a command that has a Guard.

@@ -1,8 +1,8 @@
 package safety
 
 import (
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin/impact"
 )
 
 // ForceNames adds --force to a command that calls CheckNames.

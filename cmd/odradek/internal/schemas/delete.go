@@ -11,9 +11,9 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/base/units"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/core/base/units"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // deletion is a use of `schemas delete`.

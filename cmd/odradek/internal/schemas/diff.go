@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 func (s *session) diffCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // fileFlags describe the schema in a file.

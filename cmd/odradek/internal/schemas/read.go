@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
 )
 
 func (s *session) listCommand() *cobra.Command {

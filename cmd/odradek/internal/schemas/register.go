@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 const normalizeUsage = "ignore differences that have no meaning, such as order"

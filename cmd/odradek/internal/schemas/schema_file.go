@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // errUnknownType is the cause of an error about a file whose format must be specified.

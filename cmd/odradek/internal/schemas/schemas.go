@@ -13,9 +13,9 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/base/readable"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/core/base/readable"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // Command returns `odradek schemas`.

@@ -10,8 +10,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // setting is the compatibility level or the mode, which a subject inherits unless it has its own.

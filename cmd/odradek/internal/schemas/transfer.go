@@ -15,9 +15,9 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/base/units"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/contract"
+	"odradek/core/base/units"
+	"odradek/schema/client"
+	"odradek/schema/contract"
 )
 
 const (

@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
 )
 
 // ACLsCommand returns `odradek acls`.

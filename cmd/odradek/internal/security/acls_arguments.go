@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/acl"
-	"odradek/internal/admin"
 )
 
 // aclUse is the argument synopsis shared by allow, deny, remove and check.

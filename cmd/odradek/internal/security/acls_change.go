@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 const aclUnlisted = "The effect is unknown, because you lack DESCRIBE on the cluster."

@@ -7,10 +7,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
 )
 
 // brokerUpTo is a broker that supports metadata.version up to this level.

@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/acl"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 type aclRemoval struct {

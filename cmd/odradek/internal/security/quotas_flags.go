@@ -4,10 +4,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/quota"
-	"odradek/internal/admin"
 )
 
 // defaultEntity is the command-line name of the default user, client ID or IP address.

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // brokerDefault selects the broker's default for a token's lifetime or renewal period.

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func renewCommand(k *connection.Connector) *cobra.Command {

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/admin"
 )
 
 const userUnlisted = "Whether the user exists is unknown, because you lack DESCRIBE on the cluster."

@@ -7,11 +7,11 @@ import (
 	"path/filepath"
 
 	"odradek/broker"
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/record"
 	"odradek/core/sasl"
-	"odradek/internal/admin"
-	"odradek/internal/storage/logdir"
+	"odradek/node/logdir"
 )
 
 // firstUsers returns the bootstrap credentials in a log directory that no node has used yet.

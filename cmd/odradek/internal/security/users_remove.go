@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
 )
 
 func userRemoveCommand(k *connection.Connector) *cobra.Command {

@@ -3,8 +3,8 @@ package selection
 import (
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
 )
 
 // TopicFlag adds the repeatable --topic flag, whose values ParseTopicFlags parses.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // partitionsMax limits the expansion of a --topic range. It exceeds any real partition count but

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // Settings holds the configs to set, as NAME=VALUE, and the names of those to reset to their

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console/access"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // diagnoseTimeout limits the check of the connection flags against a broker.

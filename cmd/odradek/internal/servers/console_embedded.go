@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/console/access"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema/client"
+	"odradek/schema/client"
 )
 
 // EmbeddedConsole is the console of a command that runs brokers. Without --console, its methods do

@@ -3,7 +3,7 @@
 // `odradek cluster start`.
 //
 //	console*.go        the console, whose pages are in package console
-//	registry*.go       the registry, whose state and REST API are in internal/schema/registry
+//	registry*.go       the registry, whose state and REST API are in schema/registry
 //	http_listener.go   the flags that their listeners share
 //	node*.go           how an embedded server connects to the node in its process
 //

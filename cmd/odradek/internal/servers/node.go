@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/internal/serve"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // besideNode is the console and the registry of `odradek serve`.

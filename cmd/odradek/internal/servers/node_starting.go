@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/metadata/config"
 	server "odradek/core/sasl"
-	"odradek/internal/security/nodelogin"
+	"odradek/node/nodelogin"
 )
 
 // placeholder is the seed that stands for the node, whose port may not be known yet.

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/saslcheck"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/env"
-	"odradek/internal/security/saslcheck"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.

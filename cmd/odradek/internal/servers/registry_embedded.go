@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"odradek/client/saslcheck"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema/registry/state"
-	"odradek/internal/security/saslcheck"
+	"odradek/schema/registry/state"
 )
 
 // EmbeddedRegistry is the registry of a command that runs brokers. Without --registry, its methods

@@ -9,13 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"odradek/client/gateway"
+	"odradek/client/gateway/franz"
 	"odradek/cmd/internal/cli"
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/api"
-	"odradek/internal/schema/registry/instance"
-	"odradek/internal/schema/registry/state"
+	"odradek/schema/registry"
+	"odradek/schema/registry/api"
+	"odradek/schema/registry/instance"
+	"odradek/schema/registry/state"
 )
 
 const registryAddressDefault = "127.0.0.1:8081"

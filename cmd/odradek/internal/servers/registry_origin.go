@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"odradek/internal/schema/registry/state"
+	"odradek/schema/registry/state"
 )
 
 var directoryID = regexp.MustCompile(`(?m)^directory\.id=(\S+)`)

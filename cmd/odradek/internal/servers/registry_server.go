@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"time"
 
-	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/api"
-	"odradek/internal/security/httpguard"
-	"odradek/internal/security/saslcheck"
+	"odradek/client/saslcheck"
+	"odradek/netio/httpguard"
+	"odradek/schema/registry"
+	"odradek/schema/registry/api"
 )
 
 const (

@@ -11,11 +11,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/netio/loopback"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // This file tests that a registry continues with what the released binary has stored, and beside

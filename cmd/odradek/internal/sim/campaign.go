@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"

@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
-	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/sim/campaign"
 	"odradek/sim/coverage"
+	"odradek/sim/explore"
+	"odradek/sim/seedrun"
 )
 
 // logicPackages are the packages that the simulator should cover completely.

@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/exempt"
 	"odradek/sim"
+	"odradek/sim/exempt"
 )
 
 // exemptionUses returns how often a run has used each exemption, including the unused ones.

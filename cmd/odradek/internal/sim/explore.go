@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
 	"odradek/cmd/internal/gctune"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/sim/campaign"
+	"odradek/sim/explore"
 )
 
 func exploreCommand(c *cli.Console) *cobra.Command {

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/sim/explore"
 )
 
 // exploreDir is the directory of `sim explore`, locked against other searches.

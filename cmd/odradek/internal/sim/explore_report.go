@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
+	"odradek/sim/explore"
 )
 
 const (

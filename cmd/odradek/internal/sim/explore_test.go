@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
+	"odradek/sim/explore"
 )
 
 func openTestDir(t *testing.T, name string) *exploreDir {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/readable"
+	"odradek/core/base/readable"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/page"

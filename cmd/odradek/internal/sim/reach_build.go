@@ -10,11 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/internal/seedrun"
-	"odradek/internal/testing/branchcount"
+	"odradek/sim/coverage/branchcount"
+	"odradek/sim/seedrun"
 )
 
-const countersPackage = "odradek/internal/testing/branchcount"
+const countersPackage = "odradek/sim/coverage/branchcount"
 
 // reachSource is the code to measure.
 type reachSource struct {

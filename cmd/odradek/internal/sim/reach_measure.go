@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"odradek/cmd/internal/explore"
-	"odradek/cmd/internal/seedrun"
 	"odradek/sim"
+	"odradek/sim/explore"
+	"odradek/sim/seedrun"
 )
 
 // reachCampaign is a workload on a fixed number of brokers.

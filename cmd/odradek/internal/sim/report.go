@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"io"
 
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/sim"
 )
 

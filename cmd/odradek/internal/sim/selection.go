@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/internal/explore"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/sim"
 	"odradek/sim/campaign"
+	"odradek/sim/explore"
 	"odradek/sim/fault"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"

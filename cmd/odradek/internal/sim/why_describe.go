@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/base/units"
 	"odradek/sim"
 	"odradek/sim/fault"
 	"odradek/sim/story"

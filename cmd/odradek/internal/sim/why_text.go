@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
 	"odradek/sim/page"
 )
 

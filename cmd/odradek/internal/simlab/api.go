@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/lab"
-	"odradek/internal/security/httpguard"
+	"odradek/netio/httpguard"
+	"odradek/sim/apprun"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 	"odradek/sim/server"
 )
 

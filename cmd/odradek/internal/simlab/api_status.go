@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
-	"odradek/internal/lab"
-	"odradek/internal/simkit/cluster"
+	"odradek/sim/apprun"
+	"odradek/sim/cluster"
 )
 
 // apiStatus is the body of every successful response. Its lists are never null.

@@ -1,7 +1,7 @@
-// Package simlab implements the subcommands of `odradek sim` that are front ends of internal/lab:
+// Package simlab implements the subcommands of `odradek sim` that are front ends of sim/apprun:
 //
 //	play*.go    `sim play` runs a scenario file
-//	sweep*.go   `sim sweep` is the command line of internal/lab/sweep
+//	sweep*.go   `sim sweep` is the command line of lab/sweep
 //	serve*.go   `sim serve` offers a simulated cluster to real processes on real ports
 //	api*.go     the HTTP API of `sim serve`
 //	port*.go    its loopback ports, which refuse connections while a broker is down

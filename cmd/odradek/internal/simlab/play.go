@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab/history"
-	"odradek/internal/lab/player"
-	"odradek/internal/lab/scenario"
+	"odradek/jepsen/history"
+	"odradek/lab/player"
+	"odradek/lab/scenario"
 )
 
 // play is one invocation.

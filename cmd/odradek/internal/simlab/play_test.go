@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/lab/player"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/lab/player"
 	"odradek/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestPortStaysReservedWhileItRefuses(t *testing.T) {

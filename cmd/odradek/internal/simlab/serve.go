@@ -8,7 +8,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/records"
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 const serveHelp = "" +

@@ -12,9 +12,9 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
-	"odradek/internal/testing/process"
+	"odradek/jepsen/process"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 const appName = "app"

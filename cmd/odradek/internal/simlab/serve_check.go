@@ -13,9 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/lab"
-	"odradek/internal/testing/process"
+	"odradek/client/admin/recordjson"
+	"odradek/jepsen/process"
+	"odradek/sim/apprun"
 )
 
 // runSetup runs the command of --setup, if there is one.

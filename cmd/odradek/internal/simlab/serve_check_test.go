@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestUserCheck(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // TestMain lets the test binary act as the application.

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 // sharesHistory reports whether several seeds compete for the file of --history. Each then writes

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/lab/history/checker"
-	"odradek/internal/lab/history/historytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/history/checker"
+	"odradek/jepsen/history/historytest"
 )
 
 // expectPassingHistory checks a file, which must contain all parts.

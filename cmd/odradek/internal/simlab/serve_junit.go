@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/readable"
-	"odradek/internal/lab"
+	"odradek/core/base/readable"
+	"odradek/sim/apprun"
 )
 
 // junitSuites is the root of the file of --junit. The format has no standard; these elements and

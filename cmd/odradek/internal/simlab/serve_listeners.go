@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"odradek/internal/lab/bridge"
-	"odradek/internal/simkit/cluster"
+	"odradek/sim/apprun/bridge"
+	"odradek/sim/cluster"
 )
 
 // serveListener has a real port for each broker. All of its connections belong to one process.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/core/batch"
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 // parsePlan prepares the check of --input and --output, if there is one.

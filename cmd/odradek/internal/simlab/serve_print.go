@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // backlogBytesMax is the amount of unread output from which events are omitted.

@@ -10,9 +10,9 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/schemas"
-	"odradek/internal/lab/labregistry"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/serde"
+	"odradek/sim/apprun/labregistry"
 )
 
 // registryOptions are --registry and --schema.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // orderSchema fits the generated records.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
 	"odradek/sim"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 // seedRun is the state of one seed.

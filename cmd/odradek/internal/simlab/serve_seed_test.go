@@ -10,9 +10,9 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/lab"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
+	"odradek/sim/apprun"
 )
 
 func seedWith(o *serveOptions) *seedRun {

@@ -14,9 +14,9 @@ import (
 	"syscall"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
-	"odradek/internal/lab"
-	"odradek/internal/testing/process"
+	"odradek/core/base/units"
+	"odradek/jepsen/process"
+	"odradek/sim/apprun"
 )
 
 // Exit statuses in addition to those of package cli.

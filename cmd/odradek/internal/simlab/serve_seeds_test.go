@@ -12,10 +12,10 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/controller"
-	"odradek/internal/base/units"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/core/base/units"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 const defaultPort = 9092

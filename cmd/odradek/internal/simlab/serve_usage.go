@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/sim/apprun"
+	"odradek/sim/apprun/bridge"
 )
 
 const jobsMax = 64

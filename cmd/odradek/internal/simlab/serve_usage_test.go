@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/sim/apprun"
 )
 
 func TestUsageErrors(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
-	"odradek/internal/lab/scenario"
-	"odradek/internal/lab/sweep"
+	"odradek/lab/scenario"
+	"odradek/lab/sweep"
 )
 
 // experiment holds the arguments and the state of one command.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/lab/sweep"
+	"odradek/lab/sweep"
 )
 
 func (e *experiment) run(ctx context.Context, plan *sweep.Plan) error {

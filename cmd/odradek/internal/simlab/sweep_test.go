@@ -14,8 +14,8 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/core/assert/golden"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/suite"
 )
 
 const sweepOneRecord = "nodes 1\ntopic t\nproducer p\nproduce p t a\n"

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/base/units"
-	"odradek/internal/storage/logholes"
+	"odradek/core/log/logholes"
 )
 
 // DumpCommand returns `odradek dump-log`.

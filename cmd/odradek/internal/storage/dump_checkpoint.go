@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // textBytesMax limits the size of text files, which are read into memory.

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/client/admin"
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/recordjson"
 )
 
 // coordinatorRecord decodes a record of a coordinator's topic. It returns nil for any other record

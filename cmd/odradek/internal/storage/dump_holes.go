@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
-	"odradek/internal/storage/logholes"
+	"odradek/core/log/logholes"
 )
 
 // checkComplete reports records that are missing from a partition directory. Call it after reading

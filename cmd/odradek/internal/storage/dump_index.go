@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
+	"odradek/core/base/units"
 	"odradek/core/batch"
-	"odradek/internal/base/units"
 )
 
 // entries calls visit for each fixed-size entry of a file. It stops at an all-zero entry, because

@@ -5,12 +5,12 @@ import (
 	"reflect"
 	"strings"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/protocol/ancestry"
 )
 
 // fieldsOf formats a metadata or control record as {Name:orders TopicID:...}. It hides the value of

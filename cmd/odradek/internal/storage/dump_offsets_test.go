@@ -6,10 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/admin/recordjson"
 )
 
 // recordCase is a record with its expected text form and, optionally, its JSON value.

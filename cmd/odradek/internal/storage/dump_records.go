@@ -6,12 +6,12 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/base/units"
 )
 
 // shownBytesMax is the length at which keys and values are truncated without --full.

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/units"
-	"odradek/internal/storage/logholes"
+	"odradek/core/log/logholes"
 )
 
 // batchBytesMax limits the allocation for one batch. It is well above the default request size

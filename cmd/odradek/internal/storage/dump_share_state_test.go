@@ -3,11 +3,11 @@ package storage
 import (
 	"testing"
 
+	"odradek/client/admin/recordjson"
 	"odradek/core/batch"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	"odradek/internal/admin/recordjson"
 )
 
 func TestDecodeShareState(t *testing.T) {

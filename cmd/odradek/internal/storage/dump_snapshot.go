@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const (

@@ -4,14 +4,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/internal/tiered/objectstore"
+	"odradek/netio/objectstore"
 )
 
 // The subcommands of `odradek remote` access the store themselves, with the user's credentials, so
 // most of them also work when the cluster is lost. They never take credentials, or the choice of
 // their source, from a broker. Names and configs in the bucket are untrusted text.
 //
-// Each opens the bucket through remote_open.go. The logic is in internal/tiered. See
+// Each opens the bucket through remote_open.go. The logic is in client/admin/tiered. See
 // docs/operate/tiered-storage.md.
 
 // RemoteCommand returns `odradek remote`.

@@ -9,14 +9,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/restore"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/client/s3client"
-	"odradek/internal/tiered/restore"
+	"odradek/netio/objectstore/s3client"
 )
 
 func claimCommand(o *bucketOpener) *cobra.Command {

@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
 )
 
 func remoteDescribeCommand(o *bucketOpener) *cobra.Command {

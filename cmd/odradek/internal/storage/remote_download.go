@@ -5,12 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
 )
 
 func downloadCommand(o *bucketOpener) *cobra.Command {

@@ -8,10 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
 )
 
 // describeExposure prints what each topic of the cluster would lose with its disks.

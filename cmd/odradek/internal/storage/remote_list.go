@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
+	"odradek/core/base/units"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 )
 
 func remoteListCommand(o *bucketOpener) *cobra.Command {

@@ -14,14 +14,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/tiered/objectstore"
-	"odradek/internal/tiered/remote"
+	"odradek/netio/objectstore"
 )
 
 // bucketOpener holds the flags that select a cluster and a store.

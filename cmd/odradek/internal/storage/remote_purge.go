@@ -9,18 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/safety"
+	"odradek/core/base/units"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 )
 
 // purge is one run of `odradek remote purge`.

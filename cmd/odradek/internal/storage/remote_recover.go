@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
+	"odradek/core/base/units"
 	"odradek/core/task"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
 )
 
 // recoveryWait is how long a command waits for recovered partitions to be served.

@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/core/base/units"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
 )
 
 // noBrokerStore is the message of addBrokerSettings for a cluster without a store.

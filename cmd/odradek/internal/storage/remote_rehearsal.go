@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/objectstore"
+	"odradek/netio/objectstore"
 )
 
 // checkRehearsal fails unless the command and a broker rehearse the same store, or neither does.

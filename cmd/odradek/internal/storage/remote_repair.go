@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 )
 
 // failedReadTime exceeds the time for which a broker remembers a failed download, such as one that

@@ -10,16 +10,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin"
+	"odradek/client/admin/impact"
+	"odradek/client/admin/restore"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/admin/impact"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered/restore"
 )
 
 // keyVariable also sets the broker's encryption key.

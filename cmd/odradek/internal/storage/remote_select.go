@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 )
 
 // addIDFlag adds --id to a command whose argument is a topic.

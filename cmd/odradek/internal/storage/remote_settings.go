@@ -12,12 +12,12 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
-	"odradek/internal/client/s3client"
-	"odradek/internal/tiered/objectstore"
+	"odradek/netio/objectstore"
+	"odradek/netio/objectstore/s3client"
 )
 
 const (

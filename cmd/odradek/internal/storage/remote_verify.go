@@ -8,15 +8,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/client/admin"
+	"odradek/client/admin/tiered"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/base/units"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 )
 
 func verifyCommand(o *bucketOpener) *cobra.Command {

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/admin/tiered"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 )
 
 func TestRemedyKeepsIntactRecords(t *testing.T) {

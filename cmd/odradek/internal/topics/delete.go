@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin/impact"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {

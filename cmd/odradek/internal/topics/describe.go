@@ -11,13 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
 )
 
 func describeCommand(k *connection.Connector) *cobra.Command {

@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
 )
 
 func listCommand(k *connection.Connector) *cobra.Command {

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 func encode(e Encoding, text string) []byte {

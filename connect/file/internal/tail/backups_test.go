@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // timed turns the lines 1 and 2 of a script into events.

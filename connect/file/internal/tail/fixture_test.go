@@ -17,8 +17,8 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // fixture is a source in the working directory, with a manual clock and the committed results.

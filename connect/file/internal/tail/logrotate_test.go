@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 // TestLogrotate scans continuously while the real program rotates, so that its steps also fall

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // model writes and rotates a log, and lets the source run or crash between any two steps.

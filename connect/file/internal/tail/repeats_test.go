@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestCopiesWithABackupsName(t *testing.T) {

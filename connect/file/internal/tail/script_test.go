@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // runScript runs a script in an empty directory. Each loss and failure must be expected by it.

@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/logfile"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

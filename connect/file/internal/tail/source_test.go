@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/logfile"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestRotation(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema/avro"
+	"odradek/schema/avro"
 )
 
 // avroReader decodes a payload that avro.Schema.Validate has accepted.

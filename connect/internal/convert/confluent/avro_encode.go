@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema/avro"
+	"odradek/schema/avro"
 )
 
 func appendAvro(dst []byte, t *avro.Type, s *data.Schema, v any) (_ []byte, err error) {

@@ -5,8 +5,8 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/avro"
+	"odradek/schema"
+	"odradek/schema/avro"
 )
 
 const avroDoc = "Writes the Avro schemas of Confluent's converter. A source needs records with a " +

@@ -12,7 +12,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/temporal"
-	"odradek/internal/schema/avro"
+	"odradek/schema/avro"
 )
 
 // schemaNames has the logical types that only name a value. Without a name, a sink would have to

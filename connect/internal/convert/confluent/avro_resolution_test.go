@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
 )
 
 func TestAvroResolution(t *testing.T) {

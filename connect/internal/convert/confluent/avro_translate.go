@@ -10,7 +10,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/exact"
-	"odradek/internal/schema/avro"
+	"odradek/schema/avro"
 )
 
 var physicalTypes = map[avro.Kind]data.Type{

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 // continueBare gives a writer its definition if the subject has had no annotations, and has the

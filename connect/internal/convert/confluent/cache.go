@@ -8,10 +8,10 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/contract"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
-	"odradek/internal/schema/client"
+	"odradek/schema/client"
 )
 
 const (

@@ -12,10 +12,10 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/contract"
+	"odradek/schema/serde"
 )
 
 // converter implements convert.Remote.

@@ -13,10 +13,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/registry/registrytest"
+	"odradek/schema/serde"
 )
 
 var text = data.Value{Schema: &data.Schema{Type: data.TypeString}, Data: "x"}

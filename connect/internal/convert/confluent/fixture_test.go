@@ -11,12 +11,12 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
+	"odradek/schema/registry/registrytest"
+	"odradek/schema/serde"
 )
 
 var kinds = []schema.Type{schema.Avro, schema.Protobuf, schema.JSON} // in the order of Classes

@@ -9,9 +9,9 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // record returns an Avro record with the fields a, b and so on.

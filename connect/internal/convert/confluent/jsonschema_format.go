@@ -10,8 +10,8 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/javaconfig"
-	"odradek/internal/schema"
-	"odradek/internal/schema/jsonschema"
+	"odradek/schema"
+	"odradek/schema/jsonschema"
 )
 
 const extrasSetting = "preserve.additional.properties"

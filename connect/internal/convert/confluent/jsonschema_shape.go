@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"odradek/internal/schema/jsonschema"
+	"odradek/schema/jsonschema"
 )
 
 // shape is the subschemas that all apply to one value.

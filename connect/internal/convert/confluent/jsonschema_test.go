@@ -14,8 +14,8 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
 )
 
 // TestPydantic reads records of real models, and writes them back with the same schema.

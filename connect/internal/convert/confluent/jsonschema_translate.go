@@ -11,7 +11,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema/jsonschema"
+	"odradek/schema/jsonschema"
 )
 
 // workMax bounds the subschemas and properties that a translation visits.

@@ -11,10 +11,10 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/registry/registrytest"
 )
 
 // restarted is a source that restarts before each record, and keeps only its notes.

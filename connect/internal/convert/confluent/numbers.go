@@ -10,10 +10,10 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/formats"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/formats"
+	"odradek/schema/serde"
 )
 
 // This file has what only a mapping.Numbered format needs.

@@ -9,9 +9,9 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // rowOf returns an event whose row has a column for each letter, with the letter as its value.

@@ -10,9 +10,9 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
+	"odradek/schema"
 )
 
 const (

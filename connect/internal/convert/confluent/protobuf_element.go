@@ -13,7 +13,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema/protobuf"
 )
 
 // uint64Digits is the precision of the decimal that holds an unsigned 64-bit integer.

@@ -10,8 +10,8 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 )
 
 // protoKeyCodec writes the fields of keys in the order that their topic has. It searches the topic

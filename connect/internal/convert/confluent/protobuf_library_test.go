@@ -13,10 +13,10 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect/data"
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 )
 
 // These tests compare the plans with the Protobuf library.

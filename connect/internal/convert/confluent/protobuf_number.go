@@ -6,8 +6,8 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema"
+	"odradek/schema/protobuf"
 )
 
 // Redefine implements mapping.Numbered.

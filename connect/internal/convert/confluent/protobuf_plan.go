@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema/protobuf"
 )
 
 const (

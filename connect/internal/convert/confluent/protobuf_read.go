@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 var errRequired = errors.New("the required field is missing")

@@ -12,9 +12,9 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // bare gives the schemas of release 0.4.

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"odradek/connect/data"
-	"odradek/internal/schema/protobuf"
+	"odradek/schema/protobuf"
 )
 
 // errIrregular means that a payload is malformed, or has fields that must be merged.

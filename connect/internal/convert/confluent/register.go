@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/serde"
 )
 
 // registrationsMax bounds the attempts for one record.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema"
-	"odradek/internal/schema/contract"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
+	"odradek/schema"
+	"odradek/schema/contract"
 )
 
 func TestRulesAreNotSkipped(t *testing.T) {

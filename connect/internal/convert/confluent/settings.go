@@ -9,7 +9,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/javaconfig"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // Classes are the converters that use a registry.

@@ -15,9 +15,9 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/convert"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/netio/certs"
+	"odradek/schema/registry/registrytest"
 )
 
 // stores has files from keytool and OpenSSL. Their certificate is not valid for 127.0.0.1.

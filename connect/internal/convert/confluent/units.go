@@ -13,7 +13,7 @@ import (
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/temporal"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // A schema that a source cannot choose freely, such as that of existing keys, can have a plain

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"odradek/connect/internal/convert"
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
+	"odradek/schema"
+	"odradek/schema/client"
 )
 
 // A source remembers the versions of a subject if their loss would change its records: a key would

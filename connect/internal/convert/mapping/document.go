@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/schema"
+	"odradek/schema"
 )
 
 // Format maps between the schemas of the data model and those of one format.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 func TestEnvironmentHasNoEffect(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 func TestPgBouncer(t *testing.T) {

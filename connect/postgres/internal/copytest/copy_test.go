@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
+	"odradek/netio/wait"
 )
 
 const (

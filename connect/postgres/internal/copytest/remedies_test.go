@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/suite"
+	"odradek/client/connectapi"
+	"odradek/dev/testkit/suite"
 )
 
 const (

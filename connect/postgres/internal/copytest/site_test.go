@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/loopback"
-	"odradek/internal/testing/process"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/client/connectapi"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/process"
+	"odradek/jepsen/testserver"
+	"odradek/netio/loopback"
+	"odradek/netio/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // restoredAt returns a group's offset after a restore of its topic up to end.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestValuesAreNeverNarrowed(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/exact"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const takeSnapshot = "run `odradek connect snapshot db shop.t`"

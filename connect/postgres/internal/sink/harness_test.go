@@ -12,8 +12,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/extension"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const unwrapping = replicate + "schema.evolution=basic value.converter.schemas.enable=true"

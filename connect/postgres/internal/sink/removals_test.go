@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 var truncateEvent = message{value: event("t", 0, "null").value}

@@ -12,7 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/postgres/internal/source"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // replica feeds a sink with the events of postgres-source.

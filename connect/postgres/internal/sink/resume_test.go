@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // backUp returns a function that restores the database's present contents.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/internal/testing/testserver"
+	"odradek/jepsen/testserver"
 )
 
 func TestSessionPooling(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const simpleTable = "CREATE TABLE t (id int PRIMARY KEY, v text); "

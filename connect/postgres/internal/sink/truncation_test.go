@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // eventAt returns an event whose LSN is also its key.

@@ -7,7 +7,7 @@ import (
 
 	"odradek/connect/internal/exact"
 	"odradek/connect/internal/extension"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // writeUnwrapped writes a row whose timestamp is also its key. The column ts_ms is not a time.

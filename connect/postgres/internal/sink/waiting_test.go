@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func on(table string, m message) message {

@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/exact"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // expectNotes checks the operation and the notes of all remaining records.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 // responsesMax bounds the responses that are kept to recognize repeated requests.

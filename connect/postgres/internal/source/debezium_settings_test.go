@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOlderSettings(t *testing.T) {

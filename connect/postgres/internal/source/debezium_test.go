@@ -16,7 +16,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 type object = map[string]any

@@ -19,8 +19,8 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 // hangTimeout ends a test that waits for something that never happens.

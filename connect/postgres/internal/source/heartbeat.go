@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"odradek/connect/postgres/internal/connection"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const heartbeatPart = "heartbeat.action.query"

@@ -10,7 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

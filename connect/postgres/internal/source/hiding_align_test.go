@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // TestHiddenColumnIsNeverVisible migrates a table at random, with surveys at random times, and

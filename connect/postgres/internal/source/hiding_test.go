@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 )
 
 func (h *harness) halts(err error, cause string) {

@@ -3,7 +3,7 @@ package source
 import (
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const createParts = `CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY LIST (id);

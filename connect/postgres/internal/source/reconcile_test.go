@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // started returns a harness whose source has finished its snapshot.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
-	"odradek/internal/testing/testserver"
+	"odradek/dev/testkit/suite"
+	"odradek/jepsen/testserver"
 	"odradek/netio/certs"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/client/gateway/franz"
-	"odradek/internal/client/rawfetch"
+	"odradek/client/gateway/franz"
+	"odradek/client/rawfetch"
 )
 
 const (

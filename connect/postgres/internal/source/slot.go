@@ -12,7 +12,7 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const threeItems = createItems + "INSERT INTO items VALUES (1, 'a'), (2, 'b'), (3, 'c');"

@@ -14,7 +14,7 @@ import (
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/connectapi"
 	"odradek/connect"
-	"odradek/internal/client/connectapi"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const (

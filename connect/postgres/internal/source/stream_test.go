@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestResumesAfterEveryChangeDespiteUnorderedAndEqualRowLSNs(t *testing.T) {

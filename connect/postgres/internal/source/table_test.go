@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOddIdentifiers(t *testing.T) {

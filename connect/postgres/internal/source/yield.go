@@ -7,7 +7,7 @@ import (
 
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/internal/base/wait"
+	"odradek/netio/wait"
 )
 
 // yieldInterval is about the longest time that a blocking snapshot delays another session.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 func topicID(n int) kafka.TopicID { return kafka.TopicID{0: 1, 14: byte(n >> 8), 15: byte(n)} }

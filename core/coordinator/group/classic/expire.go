@@ -1,7 +1,7 @@
 package classic
 
 import (
-	"odradek/core/coordinator/group/timer"
+	"odradek/core/coordinator/group/internal/timer"
 )
 
 // Expired handles a timer. It ignores timers of an earlier group with the same ID.

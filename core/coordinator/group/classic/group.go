@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 	"odradek/core/order"
 )

@@ -6,11 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // counting is an env.Random that returns consecutive numbers.

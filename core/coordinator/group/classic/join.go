@@ -3,8 +3,8 @@ package classic
 import (
 	"fmt"
 
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"

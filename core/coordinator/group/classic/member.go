@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 )
 
 // member is one member of a group.

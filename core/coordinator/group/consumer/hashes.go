@@ -1,9 +1,9 @@
 package consumer
 
 import (
-	"odradek/core/coordinator/group/metadatahash"
+	"odradek/core/base/budget"
+	"odradek/core/coordinator/group/internal/metadatahash"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
 )
 
 // hashBytes is the approximate memory of a cached hash.

@@ -3,10 +3,10 @@ package consumer_test
 import (
 	"testing"
 
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/kafka"
-	"odradek/internal/base/budget"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 type emptyTopics struct{ consumer.Topics }

@@ -14,8 +14,8 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // client simulates a consumer that adopts each assignment it receives. Responses may be lost.

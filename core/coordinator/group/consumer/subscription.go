@@ -3,8 +3,8 @@ package consumer
 import (
 	"cmp"
 
+	"odradek/core/coordinator/group/internal/metadatahash"
 	"odradek/core/coordinator/group/internal/namelist"
-	"odradek/core/coordinator/group/metadatahash"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"

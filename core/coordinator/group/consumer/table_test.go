@@ -15,7 +15,7 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Group overrides are clamped to the broker's current bounds.

@@ -11,7 +11,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestTranscripts runs the scripts in testdata. The output is responses (->) and records (log:).

@@ -3,10 +3,10 @@ package offset
 import (
 	"time"
 
+	"odradek/core/base/opaque"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/base/opaque"
 )
 
 const (

@@ -5,12 +5,12 @@ import (
 	"iter"
 	"strings"
 
+	"odradek/core/base/opaque"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/opaque"
 )
 
 // Key identifies a partition by topic name, as offset records do.

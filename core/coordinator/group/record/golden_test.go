@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/core/coordinator/group/record"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestKafkaEncoding decodes and re-encodes the records in testdata. The test generates the lines

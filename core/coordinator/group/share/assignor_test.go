@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/kafka"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // Starting from any previous assignment, each partition gets ceil(members / partitions) holders,

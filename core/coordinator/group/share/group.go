@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/base/opaque"
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/internal/namelist"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/internal/base/opaque"
 )
 
 // initialEpoch is the group epoch and the assignment epoch of a new group.

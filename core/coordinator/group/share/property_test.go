@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // Under random commands and failed writes, a compacted log replays to the live state, no state is

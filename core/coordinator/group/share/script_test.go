@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the scripts in testdata. The output shows each written record as the type number

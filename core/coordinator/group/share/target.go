@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/coordinator/group/assign"
-	"odradek/core/coordinator/group/metadatahash"
+	"odradek/core/coordinator/group/internal/metadatahash"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"

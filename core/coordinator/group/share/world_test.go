@@ -13,8 +13,8 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/share"
+	"odradek/core/coordinator/shadowlog"
 	"odradek/core/kafka"
-	"odradek/internal/storage/shadowlog"
 )
 
 // world runs a group coordinator with one group, "g", in place of the broker.

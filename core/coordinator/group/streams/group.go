@@ -3,7 +3,7 @@ package streams
 import (
 	"cmp"
 
-	"odradek/core/coordinator/group/metadatahash"
+	"odradek/core/coordinator/group/internal/metadatahash"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"

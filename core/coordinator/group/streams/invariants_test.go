@@ -12,8 +12,8 @@ import (
 
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/dev/testkit/suite"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // TestInvariants checks the group from its clients' side, under lost responses, failed writes,

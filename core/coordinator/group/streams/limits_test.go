@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 func TestMalformedAndOversizedTopologies(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
-	"odradek/internal/testing/script"
+	"odradek/dev/testkit/script"
 )
 
 // TestScripts runs the scripts in testdata. Each comment starts a scenario with a new coordinator.

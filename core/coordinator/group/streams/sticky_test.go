@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/coordinator/group/streams/internal/tasks"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // TestAssignSticky adds and removes members one at a time. Every assignment must be complete and

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 )
 

@@ -13,9 +13,9 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/streams"
 	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/shadowlog"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/storage/shadowlog"
 )
 
 type heartbeat = kmsg.StreamsGroupHeartbeatRequest

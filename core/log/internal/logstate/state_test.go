@@ -8,7 +8,7 @@ import (
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 const today = kafka.Timestamp(1_700_000_000_000)

@@ -13,7 +13,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 )
 
 // allows reports whether a crash may leave a log with these offsets. l is nil if there is none.

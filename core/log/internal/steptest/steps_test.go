@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"odradek/core/log"
-	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/enumerate"
+	"odradek/dev/testkit/suite"
 )
 
 // setup is the configuration of a case.

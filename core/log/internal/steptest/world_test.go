@@ -11,7 +11,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/enumerate"
+	"odradek/dev/testkit/enumerate"
 )
 
 const (

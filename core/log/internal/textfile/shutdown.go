@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/base/textsum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
-	"odradek/internal/storage/textsum"
 )
 
 // Kafka's checkpoint format has no field for a checksum, so the clean shutdown marker holds the

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/exempt"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

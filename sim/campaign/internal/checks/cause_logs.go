@@ -6,11 +6,11 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/testing/exempt"
-	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/logaudit"
 )
 
 // Rule re-replication-has-cause: An unclean election, a reassignment and a log that diverges from

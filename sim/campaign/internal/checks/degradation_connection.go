@@ -12,8 +12,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

@@ -12,9 +12,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/exempt"
 )
 
 // The coordinators log every rebalance and every member that times out. The cause that they log is

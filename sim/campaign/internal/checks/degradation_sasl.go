@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/exempt"
+	"odradek/sim/exempt"
 )
 
 // Exemption from close-has-cause: A broker may close a connection to the SASL listener that it has

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/disk"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/logaudit"
 )
 
 // Rule V-Checkpoint: Without faults, a high watermark is checkpointed within 6 s.

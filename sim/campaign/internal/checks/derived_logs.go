@@ -4,11 +4,11 @@ import (
 	"errors"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/exempt"
-	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/disk"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/logaudit"
 )
 
 var (

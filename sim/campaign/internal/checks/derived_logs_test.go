@@ -10,7 +10,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"

@@ -6,8 +6,8 @@ import (
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/testing/logaudit"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/logaudit"
 )
 
 // The code in derived_*.go compares the state that brokers derive with its sources, throughout a

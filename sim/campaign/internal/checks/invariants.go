@@ -1,8 +1,8 @@
 package checks
 
 import (
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/invariants"
 )
 
 // CompareReplicas waits for all replicas to catch up, and then compares the compacted ones.

@@ -6,8 +6,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

@@ -2,10 +2,10 @@ package checks
 
 import (
 	"odradek/broker"
+	"odradek/core/base/budget"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/sharestate"
 	"odradek/core/coordinator/txn"
-	"odradek/internal/base/budget"
 )
 
 // findBudget finds memory that a shard still counts for state that it no longer has.

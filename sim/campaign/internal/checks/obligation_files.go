@@ -11,10 +11,10 @@ import (
 	"odradek/broker"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/exempt"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/disk"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

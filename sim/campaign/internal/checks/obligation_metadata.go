@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/logaudit"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/logaudit"
 )
 
 // snapshotFacts describes the metadata snapshots of one process.

@@ -10,12 +10,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/internal/testing/exempt"
-	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/logaudit"
 )
 
 // logFacts caches what the surveys have read from the files of a replica.

@@ -3,9 +3,9 @@ package clients
 import (
 	"slices"
 
-	"odradek/controller/balance"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/sim/campaign/internal/balance"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"

@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/protocol/statetopic"
 	"odradek/core/task"
-	"odradek/internal/protocol/statetopic"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"

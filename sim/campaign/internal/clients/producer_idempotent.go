@@ -12,11 +12,11 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/exempt"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"odradek/jepsen/check/groups"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/chance"
-	"odradek/sim/member"
+	"odradek/sim/internal/member"
 )
 
 // groupClient consumes in a group. It runs one member at a time, and replaces it when it stops.

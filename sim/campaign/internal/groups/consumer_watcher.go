@@ -11,7 +11,7 @@ import (
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
-	"odradek/sim/member"
+	"odradek/sim/internal/member"
 )
 
 // Every group must stabilize and consume all records at two points in a run: after the faults, and

@@ -15,7 +15,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
-	"odradek/sim/member"
+	"odradek/sim/internal/member"
 )
 
 // The code in consumer_*.go is the consumer group workload. Members of both rebalance protocols

@@ -8,11 +8,11 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/queues"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
+	"odradek/sim/exempt"
 )
 
 // session is a member's share session on one connection.

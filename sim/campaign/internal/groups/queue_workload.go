@@ -3,8 +3,8 @@ package groups
 import (
 	"fmt"
 
+	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/internal/base/units"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/queues"
 	"odradek/sim/campaign/internal/harness"

@@ -4,8 +4,8 @@ import (
 	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/simkit/cluster"
 	"odradek/replica"
+	"odradek/sim/cluster"
 )
 
 // Each broker event, and each coverage site that is hit, is a state transition. The simulator

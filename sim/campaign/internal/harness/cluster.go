@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
-	"odradek/internal/simkit/cluster"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/cluster"
+	"odradek/sim/invariants"
 	"odradek/sim/server"
 )
 

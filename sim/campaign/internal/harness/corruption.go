@@ -8,8 +8,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/cluster"
 )
 
 // failedStartsMin is the number of failed startups after healing that count as a permanent failure.

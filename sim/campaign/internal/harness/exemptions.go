@@ -6,8 +6,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/disk"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

@@ -8,11 +8,11 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/exempt"
 )
 
 // A check accepts that state has expired only if its lifetime can have passed since its last use.

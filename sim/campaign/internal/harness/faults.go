@@ -1,9 +1,9 @@
 package harness
 
 import (
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/fault"
 	"odradek/sim/internal/directed"
+	"odradek/sim/simobjects"
 	"odradek/sim/trace"
 )
 

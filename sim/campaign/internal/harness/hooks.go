@@ -9,8 +9,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/simkit/cluster"
 	"odradek/sim/client"
+	"odradek/sim/cluster"
 )
 
 // hooks are the callbacks that other packages have registered. They run in registration order.

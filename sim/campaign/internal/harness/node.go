@@ -6,9 +6,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/cluster"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/server"

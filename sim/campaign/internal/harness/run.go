@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/tiered/simobjects"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/client"
 	"odradek/sim/fault"
 	"odradek/sim/server"
+	"odradek/sim/simobjects"
 )
 
 // Run is the state that all clients, scenarios and invariants of one run share.

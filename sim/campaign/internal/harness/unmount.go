@@ -2,8 +2,8 @@ package harness
 
 import (
 	"odradek/broker"
-	"odradek/broker/quorum"
-	"odradek/internal/simkit/cluster"
+	"odradek/controller/quorum"
+	"odradek/sim/cluster"
 	"odradek/sim/fault"
 )
 

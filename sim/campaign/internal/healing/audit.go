@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/base/lists"
-	protocol "odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
+	protocol "odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/disk"
 )
 

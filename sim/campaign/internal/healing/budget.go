@@ -5,11 +5,11 @@ import (
 	"strconv"
 	"time"
 
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/base/lists"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/testing/exempt"
+	"odradek/core/protocol/healing/healingconfig"
+	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
 )
 

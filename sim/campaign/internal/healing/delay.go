@@ -1,9 +1,9 @@
 package healing
 
 import (
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/placement"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
 )

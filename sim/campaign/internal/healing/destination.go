@@ -4,11 +4,11 @@ import (
 	"math"
 	"slices"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/placement"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/storage"

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/controller/ledger"
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/base/lists"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // The documented defaults, in percent.

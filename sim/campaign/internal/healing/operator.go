@@ -11,9 +11,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	protocol "odradek/core/protocol/healing"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/core/task"
-	protocol "odradek/internal/protocol/healing"
-	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )

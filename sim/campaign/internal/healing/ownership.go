@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"odradek/controller/ledger"
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
-	"odradek/internal/base/lists"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/placement"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/harness"
 )
 

@@ -1,12 +1,12 @@
 package healing
 
 import (
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/placement"
 	"odradek/core/task"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/ledger"
 	"odradek/sim/disk"
 )
 

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/controller/ledger"
 	"odradek/core/kafka"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/placement"
 )
 
 // sampleSizes notes whether an idle cluster's sizes change. Besides retention and compaction, a

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/controller/ledger"
+	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/base/lists"
-	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/internal/protocol/healing/ledger"
+	"odradek/core/placement"
+	"odradek/core/protocol/healing/healingconfig"
 )
 
 // loss is what the healer's replacements have taken from a partition. It comes from the observed

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/storage"

@@ -10,10 +10,10 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/requestfuzz"
 )
 
 // fakePeer sends inter-node requests with the wrong cluster ID, a stale epoch or the wrong log.

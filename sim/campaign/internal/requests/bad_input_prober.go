@@ -15,10 +15,10 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/requestfuzz"
 )
 
 // disconnectTimeout is how long a healthy broker may take to disconnect after a malformed request.

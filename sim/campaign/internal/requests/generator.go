@@ -10,9 +10,9 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/requestfuzz"
 )
 
 // generator fills in one request.

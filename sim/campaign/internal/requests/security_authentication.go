@@ -15,10 +15,10 @@ import (
 	"odradek/core/sasl"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/exempt"
 )
 
 // The authentication rules.

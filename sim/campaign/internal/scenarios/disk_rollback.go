@@ -3,10 +3,10 @@ package scenarios
 import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/invariants"
 )
 
 // This scenario copies a running node's disk and restores it later, like a backup or a VM snapshot.

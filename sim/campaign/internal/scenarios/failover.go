@@ -9,13 +9,13 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/simkit/invariants"
 	"odradek/jepsen/check"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/invariants"
 )
 
 // Most replication bugs need a leader change while a particular message is in flight, which random

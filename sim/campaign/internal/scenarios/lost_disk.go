@@ -6,10 +6,10 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/invariants"
 )
 
 // LoseDisk removes some replicated partition directories or a node's whole disk. The node must

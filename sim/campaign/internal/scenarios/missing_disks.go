@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/cluster"
 )
 
 // BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks

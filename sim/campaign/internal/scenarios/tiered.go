@@ -12,15 +12,15 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
+	"odradek/sim/simobjects"
 )
 
 const (

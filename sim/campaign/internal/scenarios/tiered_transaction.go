@@ -7,12 +7,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/simobjects"
 )
 
 // loseMarker uploads a transaction's record but not its marker, and then elects b, which lacks the

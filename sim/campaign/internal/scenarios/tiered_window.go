@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered/remote"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"

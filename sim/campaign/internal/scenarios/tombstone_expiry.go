@@ -9,13 +9,13 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/invariants"
 )
 
 // The tombstones and transaction markers of a compacted partition reach their delete horizon while

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
+	"odradek/sim/invariants"
 )
 
 // A vote is persisted by renaming a new file. A kill right after the rename leaves a vote that the

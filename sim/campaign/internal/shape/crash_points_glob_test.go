@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // A glob matches the same names as path.Match.

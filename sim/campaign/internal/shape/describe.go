@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/base/readable"
+	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/readable"
-	"odradek/internal/base/units"
 )
 
 // String describes the shape for a run's report, with one line for each subject.

@@ -10,7 +10,7 @@ import (
 	"odradek/jepsen/check/groups"
 	"odradek/sim/chance"
 	"odradek/sim/client"
-	"odradek/sim/member"
+	"odradek/sim/internal/member"
 )
 
 // Group is a consumer group of a run.

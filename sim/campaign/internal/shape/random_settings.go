@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 	"odradek/sim/chance"
 	"odradek/sim/model/ask"
 )

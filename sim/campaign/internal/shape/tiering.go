@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/protocol/statetopic"
+	"odradek/core/protocol/statetopic"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )

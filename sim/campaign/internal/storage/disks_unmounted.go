@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
-	"odradek/internal/storage/dirstate"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"

@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"

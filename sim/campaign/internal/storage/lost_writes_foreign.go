@@ -11,10 +11,10 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
 	"odradek/sim/disk"
+	"odradek/sim/exempt"
 )
 
 // Exemption from sound-answer: A consumer may receive a valid batch of another log that a lost or

@@ -7,12 +7,12 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
+	"odradek/sim/invariants"
 )
 
 // The code in lost_writes_*.go is the workload in which one node has a disk that loses and

@@ -8,11 +8,11 @@ import (
 
 	"odradek/controller/raft"
 	"odradek/core/metadata/config"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/invariants"
 )
 
 // During the fault phase, bits flip in the small files of all nodes and in the metadata log of one

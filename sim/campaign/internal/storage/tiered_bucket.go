@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
+	"odradek/core/remote"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/simobjects"
 )
 
 // rule is an invariant; see docs/reference/simulation-rules.md.

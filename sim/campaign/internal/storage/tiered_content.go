@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 )

@@ -8,13 +8,13 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/protocol/statetopic"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/simobjects"
+	"odradek/core/protocol/statetopic"
+	"odradek/core/remote"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
+	"odradek/sim/simobjects"
 )
 
 const (

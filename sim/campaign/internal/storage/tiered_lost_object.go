@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/client/admin/tiered"
 	"odradek/core/kafka"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/tiered"
-	"odradek/internal/tiered/remote"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/fault"
 )

@@ -7,12 +7,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/admin/restore"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/protocol/ancestry"
+	"odradek/core/remote"
 	"odradek/core/task"
-	"odradek/internal/protocol/ancestry"
-	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"

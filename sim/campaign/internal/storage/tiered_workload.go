@@ -3,7 +3,7 @@ package storage
 import (
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/tiered/remote"
+	"odradek/core/remote"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )

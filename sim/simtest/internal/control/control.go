@@ -3,7 +3,7 @@ package control
 import (
 	"context"
 
-	"odradek/internal/lab"
+	"odradek/sim/apprun"
 )
 
 // Func calls fn unless the run has ended. An error makes the run inconclusive.

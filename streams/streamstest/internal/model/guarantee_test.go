@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/testbed"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 )
 
 // These are the only causes for which an application may stop.

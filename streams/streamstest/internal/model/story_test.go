@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/client/gateway"
 	"odradek/core/metadata/config"
-	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

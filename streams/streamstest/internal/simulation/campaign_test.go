@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/testbed"
 	"odradek/streams/streamstest"
 )

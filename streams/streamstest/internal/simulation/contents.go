@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/store"
 )

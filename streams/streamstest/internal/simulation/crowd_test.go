@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/topics"

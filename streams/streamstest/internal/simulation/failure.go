@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/sim"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/task"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/graph"
 )

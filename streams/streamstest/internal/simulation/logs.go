@@ -1,8 +1,8 @@
 package simulation
 
 import (
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/manifest"
+	"odradek/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 )

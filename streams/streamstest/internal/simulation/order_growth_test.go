@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 	"odradek/streams/streamstest/internal/simulation"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 	"odradek/streams/streamstest/internal/simulation"

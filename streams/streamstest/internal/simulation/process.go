@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"

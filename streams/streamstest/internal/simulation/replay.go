@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"

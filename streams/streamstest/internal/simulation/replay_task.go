@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/client/gateway"
+	"odradek/client/gateway"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"

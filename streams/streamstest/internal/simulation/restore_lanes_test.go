@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/testing/suite"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/testbed"
 	"odradek/streams"
 	"odradek/streams/internal/watermark"

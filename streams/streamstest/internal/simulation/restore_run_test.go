@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/client/gateway"
-	"odradek/internal/client/manifest"
-	"odradek/internal/protocol/statetopic"
+	"odradek/client/gateway"
+	"odradek/client/manifest"
+	"odradek/core/protocol/statetopic"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/client/gateway"
 	"odradek/core/kafka"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 

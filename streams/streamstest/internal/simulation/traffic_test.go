@@ -11,11 +11,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/gateway"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/client/gateway"
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	simgateway "odradek/sim/gateway"
 	"odradek/sim/network"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testing/suite"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 	"odradek/streams/streamstest/internal/simulation"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/security/saslcheck"
+	"odradek/client/saslcheck"
 )
 
 func TestProtect(t *testing.T) {

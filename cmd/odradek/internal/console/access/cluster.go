@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"odradek/client/saslcheck"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/security/saslcheck"
 )
 
 // Cluster describes how to connect to Kafka. It must not be modified or copied after first use.

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/client/saslcheck"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/security/httpguard"
-	"odradek/internal/security/saslcheck"
+	"odradek/netio/httpguard"
 )
 
 const (

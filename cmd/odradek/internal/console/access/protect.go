@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/security/httpguard"
+	"odradek/netio/httpguard"
 )
 
 // contentSecurityPolicy allows only the console's own files. A handler may replace it.

@@ -15,10 +15,10 @@ import (
 	"strings"
 	"time"
 
+	"odradek/client/clientconfig"
+	"odradek/client/saslcheck"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/client/clientconfig"
-	"odradek/internal/security/httpguard"
-	"odradek/internal/security/saslcheck"
+	"odradek/netio/httpguard"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // text joins the spans, with brackets around those that are not plain data.

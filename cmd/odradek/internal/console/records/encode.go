@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/base/units"
+	"odradek/client/admin/recordjson"
+	"odradek/core/base/units"
 )
 
 // encoder writes one record of an export.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/recordjson"
+	"odradek/client/admin/recordjson"
 )
 
 // content is the key and value of a record, as JSON if it was decoded from an internal topic.

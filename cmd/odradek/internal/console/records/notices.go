@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 const (

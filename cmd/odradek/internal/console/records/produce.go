@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/admin/impact"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/impact"
 )
 
 // produceBatchBytesMax exceeds the size of any form, so that only the topic's max.message.bytes

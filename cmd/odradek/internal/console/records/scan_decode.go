@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/client/rawfetch"
 	"odradek/core/batch"
-	"odradek/internal/client/rawfetch"
 )
 
 // Limits on a decoded batch. A small compressed batch can expand to gigabytes, and each decoded

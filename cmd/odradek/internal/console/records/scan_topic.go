@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/base/wait"
+	"odradek/client/admin"
+	"odradek/netio/wait"
 )
 
 const (

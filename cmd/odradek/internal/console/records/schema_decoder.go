@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/base/units"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/core/base/units"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // The limits of decoding in one request.

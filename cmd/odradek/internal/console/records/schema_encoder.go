@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"sync"
 
+	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin"
-	"odradek/internal/schema"
-	"odradek/internal/schema/serde"
+	"odradek/schema"
+	"odradek/schema/serde"
 )
 
 // schemaEncoding is the encoding of an input that is JSON to be encoded with a schema.

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/schema/serde"
+	"odradek/schema/serde"
 )
 
 // The lengths of a magic byte with the identifier that follows it.

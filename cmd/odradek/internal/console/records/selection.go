@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"odradek/client/admin/recordjson"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/recordjson"
 )
 
 const termCharactersMax = 500

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"odradek/internal/client/connectapi"
+	"odradek/client/connectapi"
 )
 
 const (

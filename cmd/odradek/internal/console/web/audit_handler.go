@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"odradek/core/env"
-	"odradek/internal/telemetry/logging"
+	"odradek/node/logging"
 )
 
 // The audit log has one line for each attempted change, and for each page that is denied.

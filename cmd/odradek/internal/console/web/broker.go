@@ -3,7 +3,7 @@ package web
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // AnyBroker returns a responding broker for requests that any broker can serve, such as Metadata.

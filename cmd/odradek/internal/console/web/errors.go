@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // Error is a failure as the user sees it.

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // Unknown is displayed for a missing value, which Kafka reports as a negative number.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"odradek/internal/admin/impact"
+	"odradek/client/admin/impact"
 )
 
 // Review returns the effects of a change as the items of a Confirmation. It fails if there are

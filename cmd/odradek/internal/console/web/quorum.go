@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/admin"
+	"odradek/client/admin"
 )
 
 // diagnosisLifetime lets requests that fail together share one check of the quorum.

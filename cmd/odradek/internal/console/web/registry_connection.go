@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/internal/schema"
-	"odradek/internal/schema/client"
-	"odradek/internal/schema/contract"
-	"odradek/internal/schema/serde"
-	"odradek/internal/security/saslcheck"
+	"odradek/client/saslcheck"
+	"odradek/schema"
+	"odradek/schema/client"
+	"odradek/schema/contract"
+	"odradek/schema/serde"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
-	"odradek/internal/base/units"
-	"odradek/internal/base/wait"
+	"odradek/client/admin"
+	"odradek/core/base/units"
+	"odradek/netio/wait"
 )
 
 // Request is an HTTP request with its form parsed, and the means to respond to it.

@@ -7,7 +7,7 @@ import (
 	"time"
 	_ "time/tzdata" // for hosts without time zone files
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 // timeElement returns the markup for Unix milliseconds. The server always writes UTC, and time.js

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/units"
+	"odradek/core/base/units"
 )
 
 func TestTimeZoneOfAForm(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // serve sends one request to a handler. The session has no client.

@@ -12,7 +12,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/source/catalog"
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 func base(name string, modifier int32) catalog.Type {

@@ -6,5 +6,5 @@
 // Yamamoto (2011).
 //
 // The operations are functions, because the methods of a generic type would be compiled again in
-// every package that uses a metadata image. See internal/base/opaque.
+// every package that uses a metadata image. See core/base/opaque.
 package tree

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/testing/suite/fixedseed"
+	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
 // Every version of a tree stays balanced and equal to a Go map with the same updates.

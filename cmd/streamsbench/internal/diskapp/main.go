@@ -1,8 +1,0 @@
-package main
-
-import (
-	"odradek/cmd/streamsbench/internal/workload"
-	"odradek/streams/pebblestore"
-)
-
-func main() { workload.Main(pebblestore.New(pebblestore.Options{})) }
