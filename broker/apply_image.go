@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/broker/internal/cluster"
+	"odradek/controller"
 	"odradek/controller/ledger"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -134,19 +135,19 @@ func isBroker(r image.Resource) bool { return r.Type == record.BrokerResource }
 
 // reconfigureNode applies the dynamic broker configs.
 func (s *Shard) reconfigureNode(next *image.Image) {
-	node, err := s.ctx.View(next).Layers().Node()
+	node, err := controller.ViewOf(s.ctx).At(next).Layers().Node()
 	if err != nil {
 		return
 	}
 	s.ctx.Node = &node
 	s.clientState.Configure()
 	if s.certificates != nil && s.ctx.Index() == 0 { //sim:unreached the simulator has no TLS
-		s.certificates.Configure(s.ctx.View(next).Layers())
+		s.certificates.Configure(controller.ViewOf(s.ctx).At(next).Layers())
 	}
 	s.replication.SetThrottles(next)
-	s.scrubber.Configure(s.ctx.View(next).Layers())
-	s.quotas.SetAcceptRates(s.ctx.View(next).Layers())
-	s.sessions.OverrideConnectionLimits(s.ctx.View(next).Layers())
+	s.scrubber.Configure(controller.ViewOf(s.ctx).At(next).Layers())
+	s.quotas.SetAcceptRates(controller.ViewOf(s.ctx).At(next).Layers())
+	s.sessions.OverrideConnectionLimits(controller.ViewOf(s.ctx).At(next).Layers())
 	s.sessions.LimitConnections()
 	s.partitions.ConfigureCleaner()
 }

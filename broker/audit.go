@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/quota"
@@ -43,7 +44,7 @@ func (s *Shard) CheckDerived(settings bool) error {
 }
 
 func (s *Shard) checkSettings() error {
-	view := s.ctx.View(s.ctx.Image)
+	view := controller.ViewOf(s.ctx)
 	node, err := view.Layers().Node()
 	if err == nil && !reflect.DeepEqual(&node, s.ctx.Node) {
 		return errors.New("the broker's settings differ from those in the metadata")

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"odradek/broker/internal/membership"
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/shard"
@@ -120,7 +121,7 @@ func (s *Shard) warnOfUncleanShutdown() {
 
 // warnOfStoredSettings reports metadata whose effect may have changed since it was stored.
 func (s *Shard) warnOfStoredSettings() {
-	v := s.ctx.View(s.ctx.Image)
+	v := controller.ViewOf(s.ctx)
 	if err := v.CheckOwnCordons(); err != nil {
 		s.ctx.Notify(err)
 	}
@@ -134,7 +135,7 @@ func (s *Shard) serve() {
 	s.logDirs.Resume()
 	s.store.RewriteOutdatedFiles()
 	s.sessions.Serve()
-	s.scrubber.Configure(s.ctx.View(s.ctx.Image).Layers())
+	s.scrubber.Configure(controller.ViewOf(s.ctx).Layers())
 	s.ctx.World.Loop.Spawn("retention", s.partitions.RetentionLoop)
 	s.ctx.World.Loop.Spawn("retention of offsets", s.groups.CleanupLoop)
 	s.ctx.World.Loop.Spawn("retention of transactional ids", s.transactions.CleanupLoop)

@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 
+	"odradek/controller"
 	"odradek/core/metadata/config"
 	"odradek/core/stats"
 	"odradek/core/task"
@@ -46,7 +47,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 // omittedTopics returns the topics beyond metrics.max.partitions. A topic without a local replica
 // counts as one, because it still has a series.
 func (s *Shard) omittedTopics(t *task.Task) map[string]bool {
-	room, _ := s.ctx.View(s.ctx.Image).Layers().Integer(config.MetricsMaxPartitions)
+	room, _ := controller.ViewOf(s.ctx).Layers().Integer(config.MetricsMaxPartitions)
 	if int64(s.ctx.Image.PartitionCount()) <= room {
 		return nil
 	}

@@ -114,7 +114,7 @@ type partitionsWait struct {
 func (u *unavailableWaits) check(s *Shard) {
 	img := s.cluster.ControllerImage()
 	if img != nil && img.Provenance().LastOffset != u.scanned {
-		u.scan(s.ctx.View(img))
+		u.scan(controller.ViewOf(s.ctx).At(img))
 	}
 	report := func(w *partitionsWait, message, remedy string) {
 		if w.due(s.ctx.World, img != nil && w.count > 0) {

@@ -7,6 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/shard"
 	"odradek/core/variant"
 )
 
@@ -49,6 +50,18 @@ type View struct {
 	Pacer interface{ Pace(units int) bool }
 	// Variant is env.World.Variant.
 	Variant *variant.Rules
+}
+
+// ViewOf returns the view of the image that a shard has applied.
+func ViewOf(c *shard.Context) View {
+	return View{ClusterID: c.ClusterID, NodeID: c.Node.NodeID, Static: c.Static, Image: c.Image,
+		Variant: c.World.Variant}
+}
+
+// At returns the view with another image.
+func (v View) At(img *image.Image) View {
+	v.Image = img
+	return v
 }
 
 // pace reports the work for one topic or partition.

@@ -93,7 +93,7 @@ func registration(id kafka.BrokerID, rack string) *record.RegisterBrokerRecord {
 }
 
 func (c *cluster) view() controller.View {
-	v := c.View(c.Image)
+	v := controller.ViewOf(c.Context)
 	v.Now = c.now
 	v.Sessions = c.sessions
 	return v

@@ -72,7 +72,7 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 	var backup remote.Backup
 	var secrets remote.Secrets
 	var digest [sha256.Size]byte
-	view := m.View(img)
+	view := controller.ViewOf(m.Context).At(img)
 	stored := m.inventory(img)
 	m.World.Beside(t, func() {
 		backup, secrets = collect(view, stored)

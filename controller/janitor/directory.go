@@ -238,7 +238,7 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 // live returns the Live object of a topic in the metadata.
 func (m *term) live(img *image.Image, id kafka.TopicID) remote.Topic {
 	topic := describe(img, id)
-	effective := m.View(img).TopicConfig(topic.Name)
+	effective := controller.ViewOf(m.Context).At(img).TopicConfig(topic.Name)
 	topic.Retention = map[string]int64{config.RetentionMs: effective.RetentionMs,
 		config.RetentionBytes: effective.RetentionBytes}
 	return topic

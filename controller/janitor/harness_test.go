@@ -311,7 +311,7 @@ func remove(id kafka.TopicID) record.Record { return &record.RemoveTopicRecord{T
 
 // deleteTopic returns the records with which the controller deletes a topic.
 func (n *node) deleteTopic(id kafka.TopicID) []record.Record {
-	records, _ := controller.DeleteTopics(n.janitor.View(n.image), nil, &kmsg.DeleteTopicsRequest{
+	records, _ := controller.DeleteTopics(controller.ViewOf(n.janitor.Context).At(n.image), nil, &kmsg.DeleteTopicsRequest{
 		Version: 6, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}})
 	return records
 }

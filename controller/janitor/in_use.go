@@ -3,6 +3,7 @@ package janitor
 import (
 	"fmt"
 
+	"odradek/controller"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/remote"
@@ -22,7 +23,7 @@ func storeInUse(img *image.Image) string {
 // url returns the store's URL, unless that is a secret of a config provider.
 func (m *term) url() string {
 	definition, _ := config.Broker(config.RemoteStorageURL)
-	if m.Node.Remote.URL == "" || m.View(m.Image).Static.Sensitive(definition) {
+	if m.Node.Remote.URL == "" || controller.ViewOf(m.Context).Static.Sensitive(definition) {
 		return "[hidden]"
 	}
 	return m.Node.Remote.URL
@@ -59,7 +60,7 @@ func (m *term) setInUse(t *task.Task, url *string) error {
 // or a state topic if none is tiered. The owner proves nothing: it remains in a store that the
 // cluster has stopped using.
 func (m *term) checkMoved(t *task.Task, img *image.Image) error {
-	view, uploads := m.View(img), m.Uploads(img)
+	view, uploads := controller.ViewOf(m.Context).At(img), controller.UploadsOf(m.Context, img)
 	if used := storeInUse(img); used == "" || used == m.url() || uploads.IsEmpty() {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -68,7 +69,7 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 // isAffected reports whether a metadata change needs a pass.
 func (m *term) isAffected(img, before *image.Image, changes image.Changes) bool {
 	// The registration of a dedicated controller can switch the backup of state topics.
-	switched := m.Uploads(before).BacksUpState() != m.Uploads(m.Image).BacksUpState()
+	switched := controller.UploadsOf(m.Context, before).BacksUpState() != controller.UploadsOf(m.Context, m.Image).BacksUpState()
 	if !switched && !isRelevant(before, m.Image, changes) {
 		return false
 	}
@@ -162,7 +163,7 @@ type term struct {
 	rechecks []kafka.TopicID
 	backup   backupState
 	// uploads caches the stored topics of uploadsImage.
-	uploads      shard.Uploads
+	uploads      controller.Uploads
 	uploadsImage *image.Image
 	// logged holds the failures that have been logged since everything last succeeded.
 	logged map[string]bool
@@ -187,7 +188,9 @@ func (m *term) isNeeded(img *image.Image) bool {
 	return m.owns || m.hasStoredTopics(img)
 }
 
-func (m *term) hasStoredTopics(img *image.Image) bool { return !m.Uploads(img).IsEmpty() }
+func (m *term) hasStoredTopics(img *image.Image) bool {
+	return !controller.UploadsOf(m.Context, img).IsEmpty()
+}
 
 // request schedules a pass.
 func (m *term) request() {
@@ -289,7 +292,7 @@ func (m *term) assign(img *image.Image) {
 	for _, d := range m.directories {
 		d.tiered, d.ended = nil, nil
 	}
-	if uploads := m.Uploads(img); !uploads.IsOff() {
+	if uploads := controller.UploadsOf(m.Context, img); !uploads.IsOff() {
 		for topic := range img.TopicsByID() {
 			if uploads.Includes(topic.Name) {
 				d := m.directory(remote.TopicPrefix(topic.ID))
@@ -310,7 +313,7 @@ func (m *term) assign(img *image.Image) {
 // isStored reports whether a topic's leaders upload its records.
 func (m *term) isStored(img *image.Image, id kafka.TopicID) bool {
 	if img != m.uploadsImage {
-		m.uploads, m.uploadsImage = m.Uploads(img), img
+		m.uploads, m.uploadsImage = controller.UploadsOf(m.Context, img), img
 	}
 	return m.uploads.IncludesID(id)
 }

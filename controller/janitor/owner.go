@@ -62,7 +62,7 @@ func (m *term) checkOwner(t *task.Task) error {
 		return errOutdated
 	}
 	m.owns = true
-	current := witnesses(m.View(img))
+	current := witnesses(controller.ViewOf(m.Context).At(img))
 	if o.Version != "" && o.Version == m.owner.Version && o.Generation == m.owner.Generation &&
 		slices.Equal(o.Witnesses, current) {
 		return nil
@@ -192,7 +192,7 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 			"the object `" + remote.OwnerKey + "` is corrupt, and the latest topics are not this cluster's",
 			"if no other cluster uses the prefix, take over with `odradek remote claim`"}
 	}
-	if latest > 0 && !ours && !m.View(img).HasTieredTopics() {
+	if latest > 0 && !ours && !controller.ViewOf(m.Context).At(img).HasTieredTopics() {
 		// The backup of state topics is on by default, so it is no decision to take a store over.
 		m.owns = false
 		return remote.Owner{}, &refusal{"the owner of remote storage is unknown, so nothing is uploaded",

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"odradek/controller"
 	"odradek/core/base/budget"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -108,10 +107,4 @@ func (c *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool
 	}
 	at, ok := b.Endpoint(c.Node.Cluster.Brokers)
 	return env.Address(config.JoinHostPort(at.Host, at.Port)), ok
-}
-
-// View wraps an image for the functions of package controller.
-func (c *Context) View(img *image.Image) controller.View {
-	return controller.View{ClusterID: c.ClusterID, NodeID: c.Node.NodeID,
-		Static: c.Static, Image: img, Variant: c.World.Variant}
 }

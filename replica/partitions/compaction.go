@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/controller"
 	"odradek/core/compact"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -52,7 +53,7 @@ func (tbl *Table) cleanerConfig() log.CleanerConfig {
 // reduced to fit the node's memory limit, but an explicit setting is not.
 func (tbl *Table) keyMapBytes() int64 {
 	bytes := tbl.Node.Cleaner.DedupeBytes / int64(tbl.World.Shards.Count())
-	_, source, _ := tbl.View(tbl.Image).Layers().BrokerValue(config.CleanerDedupeBufferSize)
+	_, source, _ := controller.ViewOf(tbl.Context).Layers().BrokerValue(config.CleanerDedupeBufferSize)
 	if source != config.FromDefault {
 		return bytes
 	}

@@ -32,7 +32,7 @@ func (tbl *Table) Reconfigure(t *task.Task, changed []image.Resource) {
 
 func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
 	t.Pace(changeWork)
-	settings := tbl.View(tbl.Image).TopicConfig(topic.Name)
+	settings := controller.ViewOf(tbl.Context).TopicConfig(topic.Name)
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		if hosted := tbl.byID[id]; hosted != nil {

@@ -3,6 +3,7 @@ package partitions
 import (
 	"time"
 
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -106,7 +107,7 @@ func (tbl *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *
 		if l == nil || dir.Failed() != nil {
 			return
 		}
-		h := tbl.host(topic, id, l, dir, tbl.View(tbl.Image).TopicConfig(topic))
+		h := tbl.host(topic, id, l, dir, controller.ViewOf(tbl.Context).TopicConfig(topic))
 		tbl.add(id, h)
 		tbl.store.Place(id, dir)
 		if p := tbl.Image.Partition(id); p == nil || !tbl.HasReplica(id, p) {

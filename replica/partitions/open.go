@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -38,7 +39,7 @@ func (tbl *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicC
 	}
 	var settings config.TopicConfig
 	if len(missing) > 0 { // most changes only affect leaders and ISRs
-		settings = tbl.View(next).TopicConfig(topic.Name)
+		settings = controller.ViewOf(tbl.Context).At(next).TopicConfig(topic.Name)
 	}
 	offline := len(tbl.offline)
 	task.Each(t, "open a partition", len(missing), concurrentOpensMax, func(t *task.Task, i int) {

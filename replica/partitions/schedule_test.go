@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -76,7 +77,7 @@ func TestSweepsVisitOnlyChangedPartitions(t *testing.T) {
 	expectVisits()
 	appendTo(node, tbl.All()[7])
 	expectVisits(tbl.All()[7])
-	tbl.All()[3].configure(tbl.Node, tbl.View(tbl.Image).TopicConfig("orders"))
+	tbl.All()[3].configure(tbl.Node, controller.ViewOf(tbl.Context).TopicConfig("orders"))
 	expectVisits(tbl.All()[3])
 	expectVisits()
 }
@@ -125,7 +126,7 @@ func TestFewChangedWatermarksGoToTheRecentFile(t *testing.T) {
 
 func TestOneScanCompactsSeveralLogs(t *testing.T) {
 	node, tbl := ledPartitions(t)
-	settings := tbl.View(tbl.Image).TopicConfig("orders")
+	settings := controller.ViewOf(tbl.Context).TopicConfig("orders")
 	settings.CleanupCompact = true
 	for _, h := range tbl.All() {
 		h.configure(tbl.Node, settings)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/controller"
 	"odradek/controller/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -103,7 +104,7 @@ func (p *partition) prepareDiscard(t *task.Task, d *discard) {
 
 // acceptsLoss reports whether the topic prefers availability to its committed records.
 func (p *partition) acceptsLoss() bool {
-	return p.manager.View(p.manager.Image).TopicConfig(p.Topic).UncleanLeaderElection
+	return controller.ViewOf(p.manager.Context).TopicConfig(p.Topic).UncleanLeaderElection
 }
 
 func (p *partition) copyAside(t *task.Task, from kafka.Offset) error {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"odradek/controller"
 	"odradek/controller/healer"
 	"odradek/controller/ledger"
 	"odradek/core/kafka"
@@ -55,7 +56,7 @@ func (m *Manager) ThrottleMoves(ledgerChanged bool) {
 			sent = append(sent, move)
 		}
 	}
-	rate := healer.SettingsOf(m.View(m.Image)).BytesPerSecond
+	rate := healer.SettingsOf(controller.ViewOf(m.Context)).BytesPerSecond
 	m.moveThrottles = map[kafka.TopicPartition]*moveThrottle{}
 	for _, move := range sent {
 		th := previous[move.Partition]

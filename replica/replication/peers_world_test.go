@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
@@ -194,7 +195,7 @@ func (w *peerWorld) check(t *rapid.T) {
 	if p.Leads() {
 		w.checkFollowers(t)
 	}
-	settings := w.View(w.Image).TopicConfig("orders")
+	settings := controller.ViewOf(w.Context).TopicConfig("orders")
 	w.must(w.Halted)
 	w.must(w.table.Audit(w.manager.CheckIdle))
 	w.must(p.CheckSchedules())

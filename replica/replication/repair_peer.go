@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -142,7 +143,7 @@ func (s repairSource) logStart(t *task.Task) (kafka.Offset, error) {
 	part := kmsg.NewListOffsetsRequestTopicPartition()
 	part.Partition, part.Timestamp = int32(s.id.Partition),
 		int64(kafka.EarliestTimestamp)
-	if m := s.manager; m.View(m.Image).IsTiered(s.topic) {
+	if m := s.manager; controller.ViewOf(m.Context).IsTiered(s.topic) {
 		q.Version, part.Timestamp = 8, int64(kafka.EarliestLocalTimestamp)
 	}
 	part.CurrentLeaderEpoch = int32(s.epoch)

@@ -3,6 +3,7 @@ package replication
 import (
 	"errors"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/protocol/healing/healingconfig"
@@ -74,7 +75,7 @@ func (p *partition) fitsDeleted() bool {
 		return false
 	}
 	m := p.manager
-	percentMax, _ := m.partitions.View(m.Image).Layers().Integer(healingconfig.DiskHigh)
+	percentMax, _ := controller.ViewOf(m.partitions.Context).At(m.Image).Layers().Integer(healingconfig.DiskHigh)
 	free, total := p.Dir.Disk.Space()
 	total -= p.Dir.ReservedBytes()
 	used := total - free + p.Dir.Recovered.DeletedBytes + p.Dir.DeletedBytes

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"odradek/controller"
 	"odradek/controller/healer"
 	"odradek/core/assert"
 	"odradek/core/env"
@@ -197,7 +198,7 @@ func (r *retirement) remove(t *task.Task) {
 
 // paceVerification waits until the reads of all shards together are within the healer's rate.
 func (m *Manager) paceVerification(t *task.Task, bytes int) {
-	rate := healer.SettingsOf(m.View(m.Image)).BytesPerSecond
+	rate := healer.SettingsOf(controller.ViewOf(m.Context)).BytesPerSecond
 	cost := time.Duration(bytes) * time.Second / time.Duration(rate)
 	m.shards.On(t, 0, "pace a verification", func(t *task.Task, first *Manager) {
 		first.pacedUntil = max(first.pacedUntil, t.Now()).Plus(cost)

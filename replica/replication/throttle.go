@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -50,7 +51,7 @@ func (th *throttle) consume(bytes int64) { th.tokens -= bytes }
 
 // SetThrottles applies the rates in an image. Each shard gets an equal share.
 func (m *Manager) SetThrottles(img *image.Image) {
-	layers, shards := m.View(img).Layers(), int64(m.World.Shards.Count())
+	layers, shards := controller.ViewOf(m.Context).At(img).Layers(), int64(m.World.Shards.Count())
 	m.followerThrottle.set(layers.DynamicNumber(config.FollowerThrottledRate) / shards)
 	m.leaderThrottle.set(layers.DynamicNumber(config.LeaderThrottledRate) / shards)
 }

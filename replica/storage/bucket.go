@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
@@ -45,7 +46,7 @@ func (s *Store) WithLossRemedy(img *image.Image, topic string, err error) error 
 	if _, isMissing := errors.AsType[*log.MissingError](err); !isMissing {
 		return err
 	}
-	if s.Uploads(img).Includes(topic) {
+	if controller.UploadsOf(s.Context, img).Includes(topic) {
 		return fmt.Errorf("%w; if all replicas are permanently lost, recover the uploaded records with "+
 			"`odradek remote restore %s`, or those of all topics with %s", err, topic, s.RecoverCommand())
 	}

@@ -63,7 +63,7 @@ func (s *Store) resolveAll(img *image.Image) map[kafka.TopicPartition]*Dir {
 	}
 	clear(s.lost)
 	s.startedEmpty = nil
-	uploads := s.Uploads(img)
+	uploads := controller.UploadsOf(s.Context, img)
 	for r := range s.replicas(img) {
 		entry := s.catalog.Entry(r.id)
 		if outdated || entry.Inferred {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/remote"
@@ -145,7 +146,7 @@ func (p *partition) logWins() bool {
 	if m.isTiered(p.Hosted) {
 		return false
 	}
-	return p.stateKind().IsBrokers() || m.View(m.Image).TopicConfig(p.Topic).UncleanLeaderElection
+	return p.stateKind().IsBrokers() || controller.ViewOf(m.Context).TopicConfig(p.Topic).UncleanLeaderElection
 }
 
 // storeFirstManifest gives an empty partition a manifest; see remote.Topic.Manifests.

@@ -59,7 +59,7 @@ type Manager struct {
 	// states has the state of each hosted partition; see partitions.StateOf.
 	states []*partition
 	// uploads has the topics that are copied to the store, and lastRound those at lastRoundAt.
-	uploads, lastRound shard.Uploads
+	uploads, lastRound controller.Uploads
 	lastRoundAt        kafka.Instant
 	// active is set unless uploads is off, and running while loop runs.
 	active, running bool
@@ -132,7 +132,7 @@ func (m *Manager) start() {
 
 // ImageApplied is called when the shard has switched to a new image, before roles are assigned.
 func (m *Manager) ImageApplied() {
-	m.uploads = m.Uploads(m.Image)
+	m.uploads = controller.UploadsOf(m.Context, m.Image)
 	m.active = m.IsBroker() && !m.uploads.IsOff()
 	if !m.Serving {
 		m.lastRound = m.uploads
@@ -184,7 +184,7 @@ func (m *Manager) isStored(h *partitions.Hosted) bool {
 // isTiered reports whether a partition's topic has tiered storage enabled.
 func (m *Manager) isTiered(h *partitions.Hosted) bool {
 	// h.Remote follows the image with a delay, during which the partition must not become a mirror.
-	enabled := h.Remote.Enabled || m.View(m.Image).IsTiered(h.Topic)
+	enabled := h.Remote.Enabled || controller.ViewOf(m.Context).IsTiered(h.Topic)
 	return enabled && !h.Retired && !controller.IsInternal(h.Topic)
 }
 

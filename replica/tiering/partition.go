@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/protocol/statetopic"
 	"odradek/core/remote"
-	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/replica/partitions"
 )
@@ -104,7 +104,9 @@ func (p *partition) isMirror() bool {
 }
 
 // stateKind returns the state that the partition's topic holds, if any.
-func (p *partition) stateKind() statetopic.Kind { return shard.StateKind(p.manager.Image, p.Topic) }
+func (p *partition) stateKind() statetopic.Kind {
+	return controller.StateKind(p.manager.Image, p.Topic)
+}
 
 // readManifest returns the current manifest, which is new if the bucket has none.
 func (p *partition) readManifest(t *task.Task) (*remote.Manifest, error) {

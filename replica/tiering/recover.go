@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -214,7 +215,7 @@ func (p *partition) fenceAt(t *task.Task, epoch kafka.LeaderEpoch, end kafka.Off
 func (p *partition) setAside(t *task.Task) error {
 	m := p.manager
 	from, end := p.Log.LocalStartOffset(), p.Log.LogEndOffset()
-	if from == end || m.View(m.Image).TopicConfig(p.Topic).UncleanLeaderElection {
+	if from == end || controller.ViewOf(m.Context).TopicConfig(p.Topic).UncleanLeaderElection {
 		return nil
 	}
 	name, err := p.Dir.CopyLogAside(t, p.Log, p.Topic, p.Partition, from)

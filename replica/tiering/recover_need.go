@@ -26,11 +26,11 @@ func (m *Manager) needOf(h *partitions.Hosted) need {
 	switch {
 	case storage.AcceptedEnd(m.Image, h.Partition) > 0:
 		return essential
-	case m.View(m.Image).IsTiered(h.Topic):
+	case controller.ViewOf(m.Context).IsTiered(h.Topic):
 		return configurable
 	case m.lacksRestored(h):
 		return essential
-	case !m.Uploads(m.Image).Includes(h.Topic):
+	case !controller.UploadsOf(m.Context, m.Image).Includes(h.Topic):
 		return needless
 	case controller.IsInternal(h.Topic) && h.Log.LogEndOffset() > 0:
 		return needless // a coordinator's log replaces its backup

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"odradek/broker/internal/authorize"
+	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -36,7 +37,7 @@ func New(ctx *shard.Context, cluster Cluster) *Control {
 // Produce, Fetch and OffsetCommit use session.Session.Authorize instead.
 func (c *Control) Guard(caller *kafka.Caller, controllerListener bool) *authorize.Guard {
 	return &authorize.Guard{Authorizer: c.Authorizer(controllerListener), Caller: caller,
-		View: c.View(c.ACLImage(controllerListener)), Audit: c.AuditLog(),
+		View: controller.ViewOf(c.Context).At(c.ACLImage(controllerListener)), Audit: c.AuditLog(),
 		AtControllers: controllerListener}
 }
 

@@ -28,7 +28,7 @@ func (m *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
 
 func (m *Manager) listReassignments(t *task.Task, img *image.Image,
 	body *kmsg.ListPartitionReassignmentsRequest) (response kmsg.Response) {
-	view := m.View(img)
+	view := controller.ViewOf(m.Context).At(img)
 	m.Compute(t, img.PartitionCount()+len(body.Topics), func() {
 		response = controller.ListPartitionReassignments(view, nil, body)
 	})

@@ -7,6 +7,7 @@ import (
 
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -51,7 +52,7 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 // addVoterAt adds a voter if it is reachable and supports the cluster's features.
 func (m *Manager) addVoterAt(t *task.Task, node record.VoterNode, at env.Address) (int16, *string) {
 	reported, unreachable := m.dialer.ControllerFeatures(t, at, node.ID)
-	if code, err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID, reported); err != nil {
+	if code, err := controller.ViewOf(m.Context).At(m.metadataLoader.image).CheckNewVoter(node.ID, reported); err != nil {
 		return int16(code), kmsg.StringPtr(err.Error())
 	}
 	if unreachable != nil {

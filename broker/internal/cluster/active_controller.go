@@ -235,7 +235,7 @@ func (c *activeController) shareImage() {
 // view returns the input for the next decision.
 func (c *activeController) view() controller.View {
 	c.shareImage()
-	view := c.manager.View(c.image)
+	view := controller.ViewOf(c.manager.Context).At(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
 	view.Wall = c.manager.World.Clock.Wall()
 	view.FutureAgeMs = c.stamper.FutureAgeMs(view.Wall, c.manager.Clock.Now())

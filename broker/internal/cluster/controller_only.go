@@ -67,7 +67,7 @@ func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 	replacedIn := kafka.NoLeaderEpoch
 	for checked := false; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
 		var err error
-		view := m.View(m.metadataLoader.image)
+		view := controller.ViewOf(m.Context).At(m.metadataLoader.image)
 		known := view.Image.Controller(m.Node.NodeID)
 		broker := view.Image.Broker(m.Node.NodeID)
 		epoch := m.quorum.Epoch()

@@ -77,7 +77,7 @@ func (m *Manager) BrokerDisconnected(id kafka.BrokerID) {
 // one at a time, and elects preferred leaders. After a settings change it also updates the ELRs,
 // and holds any unclean elections that the settings now allow.
 func (c *activeController) watchBrokers(t *task.Task) {
-	prefer, settled := c.manager.View(c.image).NextLeaderRebalance(t.Now()), image.Empty()
+	prefer, settled := controller.ViewOf(c.manager.Context).At(c.image).NextLeaderRebalance(t.Now()), image.Empty()
 	for c.runs() {
 		if c.fenceExpired(t) {
 			continue
@@ -89,7 +89,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 			settled = now
 		}
 		if t.Now() >= prefer {
-			prefer = c.manager.View(c.image).NextLeaderRebalance(t.Now())
+			prefer = controller.ViewOf(c.manager.Context).At(c.image).NextLeaderRebalance(t.Now())
 			c.preferLeaders(t)
 		}
 		c.relieveBrokers(t)

@@ -54,7 +54,7 @@ func (m *Manager) otherVoters() (voters []healer.Voter) {
 
 // healerView is like view, but does not need the lock.
 func (c *activeController) healerView() controller.View {
-	view := c.manager.View(c.image)
+	view := controller.ViewOf(c.manager.Context).At(c.image)
 	view.Sessions = c.sessions
 	view.Now = c.manager.World.Loop.Now()
 	return view
@@ -126,7 +126,7 @@ func (m *Manager) describeHealing(t *task.Task, response *kmsg.DescribeQuorumRes
 		if c := first.leadingController(); c != nil && c.healer != nil {
 			status = c.healer.Status(c.healerView())
 		} else if first.quorum != nil && first.quorum.Leads() {
-			status = healer.StartingStatus(first.View(first.metadataLoader.image))
+			status = healer.StartingStatus(controller.ViewOf(first.Context).At(first.metadataLoader.image))
 		}
 	})
 	if status != nil {

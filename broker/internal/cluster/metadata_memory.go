@@ -126,7 +126,7 @@ func (m *Manager) checkNodeGrowth(before, after *image.Image, node kafka.BrokerI
 
 // memoryLimitOf returns the bytes that a node may use for metadata, or 0 if it has no known limit.
 func (m *Manager) memoryLimitOf(img *image.Image, node kafka.BrokerID) int64 {
-	view := m.View(img)
+	view := controller.ViewOf(m.Context).At(img)
 	view.NodeID = node
 	if limit, source := configuredMemory(view.Layers()); limit > 0 && source != config.FromStart {
 		return limit

@@ -51,7 +51,7 @@ func (m *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 				m.findUnsupportedFeature(t))
 		default:
 			return fmt.Errorf("the active controller rejected the broker registration: %w",
-				cmp.Or(m.View(m.metadataLoader.image).TieringRejection(code), error(code)))
+				cmp.Or(controller.ViewOf(m.Context).At(m.metadataLoader.image).TieringRejection(code), error(code)))
 		}
 	}
 	return errors.New("the node was stopped while waiting for an active controller")

@@ -3,6 +3,7 @@ package logdirs
 import (
 	"time"
 
+	"odradek/controller"
 	"odradek/controller/healer"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -39,7 +40,7 @@ func (th *throttle) charge(bytes int64, now kafka.Instant, perSecond int64) time
 func (m *Manager) pace(t *task.Task, mv *move, bytes int64) error {
 	for t.Yield(); m.abortReason(mv) == nil; bytes = 0 {
 		var wait time.Duration
-		if rate := m.View(m.Image).Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
+		if rate := controller.ViewOf(m.Context).Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
 			m.shards.On(t, 0, "throttle a move", func(t *task.Task, first *Manager) {
 				wait = first.throttle.charge(bytes, t.Now(), rate)
 			})
@@ -61,6 +62,6 @@ func (m *Manager) chargeHealing(mv *move, bytes int64) time.Duration {
 	size := mv.hosted.Log.SizeBytes()
 	exempt := min(max(size-mv.size, 0), bytes)
 	mv.size = min(mv.size+exempt, size)
-	rate := min(healer.SettingsOf(m.View(m.Image)).BytesPerSecond, unthrottled)
+	rate := min(healer.SettingsOf(controller.ViewOf(m.Context)).BytesPerSecond, unthrottled)
 	return m.healingThrottle.charge(bytes-exempt, m.World.Loop.Now(), rate)
 }

@@ -3,6 +3,7 @@ package logdirs
 import (
 	"time"
 
+	"odradek/controller"
 	"odradek/controller/healer"
 	"odradek/core/kafka"
 	"odradek/core/protocol/healing/healingconfig"
@@ -15,7 +16,7 @@ func (m *Manager) UsageLoop(t *task.Task) {
 	var reportedAt kafka.Instant
 	reportedIn := kafka.NoLeaderEpoch
 	for !m.Stopping {
-		settings := healer.SettingsOf(m.View(m.Image))
+		settings := healer.SettingsOf(controller.ViewOf(m.Context))
 		epoch := m.Image.Provenance().LeaderEpoch
 		isDue := epoch != reportedIn || t.Now().Since(reportedAt) >= settings.Interval
 		if isDue && settings.Mode != healingconfig.Off {

@@ -139,7 +139,7 @@ func (c *Client) createTopic() {
 	}
 	c.createAfter = kafka.Never
 	c.World.Loop.Spawn("create the share state topic", func(t *task.Task) {
-		q := controller.ShareStateTopicRequest(c.View(c.Image))
+		q := controller.ShareStateTopicRequest(controller.ViewOf(c.Context))
 		response, ok := c.cluster.SendToController(t, access.Self(), q).(*kmsg.CreateTopicsResponse)
 		c.createAfter = t.Now().Plus(backoffMax)
 		if !ok || len(response.Topics) != 1 {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/shard"
@@ -23,7 +24,7 @@ const (
 // Listen binds every listener on every shard and returns the listeners with their actual ports.
 // Connections stay paused until Serve.
 func (s *Server) Listen(t *task.Task) ([]config.Listener, error) {
-	s.OverrideConnectionLimits(s.View(s.Image).Layers())
+	s.OverrideConnectionLimits(controller.ViewOf(s.Context).Layers())
 	s.LimitConnections()
 
 	listeners := append([]config.Listener(nil), s.Node.Listeners...)

@@ -15,6 +15,6 @@ func (h *Handler) deleteACLs(t *task.Task, q *session.Request,
 	if h.Node.Authorization != nil {
 		return h.forward(t, q)
 	}
-	_, disabled := controller.DeleteACLs(h.View(h.Image), q.Caller, body)
+	_, disabled := controller.DeleteACLs(controller.ViewOf(h.Context), q.Caller, body)
 	return disabled
 }

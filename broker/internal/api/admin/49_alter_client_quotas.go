@@ -14,7 +14,7 @@ import (
 // validate-only request, or one without valid entries, is handled locally.
 func (h *Handler) alterClientQuotas(t *task.Task, q *session.Request,
 	body *kmsg.AlterClientQuotasRequest) kmsg.Response {
-	view := h.View(h.Image)
+	view := controller.ViewOf(h.Context)
 	var response *kmsg.AlterClientQuotasResponse
 	h.Compute(t, shard.Elements(body, shard.WorkerRecordsMin), func() {
 		_, response = controller.AlterClientQuotas(view, q.Caller, body)

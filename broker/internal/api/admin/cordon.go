@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller"
 	"odradek/core/metadata/config"
 )
 
@@ -19,7 +20,7 @@ func (h *Handler) rejectCordons(request kmsg.Request) (complete func(kmsg.Respon
 			return false
 		}
 		r := kmsg.AlterConfigsResponseResource{ResourceType: kind, ResourceName: broker}
-		r.ErrorCode, r.ErrorMessage = h.View(h.Image).CheckCordonRequest(broker, *value)
+		r.ErrorCode, r.ErrorMessage = controller.ViewOf(h.Context).CheckCordonRequest(broker, *value)
 		if r.ErrorCode != 0 {
 			rejected = append(rejected, r)
 		}

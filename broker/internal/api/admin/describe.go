@@ -25,7 +25,7 @@ func (h *Handler) describeConfigs(t *task.Task, q *session.Request,
 	for _, resource := range body.Resources {
 		size += settingsPerResource + len(resource.ConfigNames)
 	}
-	view := h.View(h.Image)
+	view := controller.ViewOf(h.Context)
 	var response *kmsg.DescribeConfigsResponse
 	h.Compute(t, size, func() { response = controller.DescribeConfigs(view, q.Caller, body) })
 	return h.addLogLevel(body, response)
@@ -40,7 +40,7 @@ func (h *Handler) listConfigResources(t *task.Task, q *session.Request,
 
 func (h *Handler) describeTopicPartitions(t *task.Task, q *session.Request,
 	body *kmsg.DescribeTopicPartitionsRequest) (response kmsg.Response) {
-	view := h.View(h.Image)
+	view := controller.ViewOf(h.Context)
 	h.Compute(t, cmp.Or(len(body.Topics), h.Image.PartitionCount()), func() {
 		response = controller.DescribeTopicPartitions(view, q.Caller, body)
 	})
@@ -51,7 +51,7 @@ func (h *Handler) describeTopicPartitions(t *task.Task, q *session.Request,
 // request has many elements.
 func (h *Handler) scan(t *task.Task, elements int,
 	describe func(controller.View) kmsg.Response) (response kmsg.Response) {
-	view := h.View(h.Image)
+	view := controller.ViewOf(h.Context)
 	h.Compute(t, elements+shard.Entries(view.Image), func() { response = describe(view) })
 	return response
 }
@@ -61,7 +61,7 @@ func (h *Handler) describeCluster(t *task.Task, q *session.Request,
 	if q.Session.ControllerListener {
 		return h.cluster.DescribeControllers(t, body)
 	}
-	response := controller.DescribeCluster(h.View(h.Image), q.Caller, body)
+	response := controller.DescribeCluster(controller.ViewOf(h.Context), q.Caller, body)
 	for i := range response.Brokers {
 		response.Brokers[i].Host = q.Session.AdvertisedHost(response.Brokers[i].Host)
 	}

@@ -44,7 +44,7 @@ func (h *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
 		trial := *body
 		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
-		records, _ := controller.AlterConfigs(h.View(h.Image), caller, &trial)
+		records, _ := controller.AlterConfigs(controller.ViewOf(h.Context), caller, &trial)
 		trial.ValidateOnly = true
 		tried, ok := h.cluster.SendToController(t, caller, &trial).(*kmsg.AlterConfigsResponse)
 		if !ok || len(tried.Resources) != 1 {
@@ -71,7 +71,7 @@ func (h *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
 		trial := *body
 		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
-		records, _ := controller.IncrementalAlterConfigs(h.View(h.Image), caller, &trial)
+		records, _ := controller.IncrementalAlterConfigs(controller.ViewOf(h.Context), caller, &trial)
 		trial.ValidateOnly = true
 		tried, ok := h.cluster.SendToController(t, caller, &trial).(*kmsg.IncrementalAlterConfigsResponse)
 		if !ok || len(tried.Resources) != 1 {
@@ -103,7 +103,7 @@ func (h *Handler) checkKeystores(t *task.Task, records []record.Record, code *in
 	if *code != 0 {
 		return false
 	}
-	layers := h.View(h.Image).Layers()
+	layers := controller.ViewOf(h.Context).Layers()
 	altered := alteredSettings{layers.Broker, records}
 	layers.Broker = altered
 	for _, listener := range h.Node.TLSListeners() {

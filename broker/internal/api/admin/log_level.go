@@ -55,7 +55,7 @@ func (h *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	if len(indexes) == 0 {
 		return h.forward(t, q)
 	}
-	local := controller.ValidateLoggers(h.View(h.Image), &loggers)
+	local := controller.ValidateLoggers(controller.ViewOf(h.Context), &loggers)
 	for i, r := range loggers.Resources {
 		if local.Resources[i].ErrorCode == 0 && len(r.Configs) > 0 && !body.ValidateOnly {
 			h.setLogLevel(t, *r.Configs[0].Value, q.Caller.Principal.Name) // only the root logger exists

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -96,7 +97,7 @@ func (h *TelemetryHandler) clientInstance(
 	if c := *known; c != nil && c.client == client && c.version == h.version {
 		return c
 	}
-	c, view := &clientInstance{client: client, version: h.version}, h.View(h.Image)
+	c, view := &clientInstance{client: client, version: h.version}, controller.ViewOf(h.Context)
 	h.telemetryWork(t, func() {
 		if h.parsedVersion < c.version {
 			h.subscriptions, h.parsedVersion = nil, c.version

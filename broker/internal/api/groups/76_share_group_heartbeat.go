@@ -5,6 +5,7 @@ import (
 
 	"odradek/broker/coordinators"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
@@ -16,7 +17,7 @@ import (
 // initialized, which happens in the background.
 func (h *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupHeartbeatRequest) (response kmsg.Response) {
-	if !h.View(h.Image).ShareGroupsEnabled() {
+	if !controller.ViewOf(h.Context).ShareGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	body.SubscribedTopicNames = h.subscriptions.share(body.SubscribedTopicNames)

@@ -5,6 +5,7 @@ import (
 
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -14,7 +15,7 @@ import (
 // (KIP-932). It ignores duplicates.
 func (h *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupDescribeRequest) kmsg.Response {
-	if !h.View(h.Image).ShareGroupsEnabled() {
+	if !controller.ViewOf(h.Context).ShareGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.GroupIDs)

@@ -24,7 +24,7 @@ import (
 // MISSING_CLIENT_TAGS status.
 func (h *Handler) streamsGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
-	if !h.View(h.Image).StreamsGroupsEnabled() {
+	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	if problem := checkTopologyNames(body.Topology); problem != "" {
@@ -78,7 +78,7 @@ func checkTopologyNames(topology *kmsg.StreamsGroupHeartbeatRequestTopology) (pr
 // streamsSettings returns the effective settings of a streams group.
 func (h *Handler) streamsSettings(name string) streams.Settings {
 	return cachedConfig(&h.streamsConfigs, h.Image, name, func(name string) *streams.Settings {
-		effective := h.View(h.Image).StreamsGroupConfig(name)
+		effective := controller.ViewOf(h.Context).StreamsGroupConfig(name)
 		return &streams.Settings{
 			SessionTimeout:        kafka.Milliseconds(effective.SessionTimeoutMs),
 			HeartbeatInterval:     kafka.Milliseconds(effective.HeartbeatIntervalMs),

@@ -5,6 +5,7 @@ import (
 
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -16,7 +17,7 @@ import (
 // Version 1 adds the topology description (KIP-1331) and the assignor's name (KIP-1357).
 func (h *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
-	if !h.View(h.Image).StreamsGroupsEnabled() {
+	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.Groups)

@@ -6,6 +6,7 @@ import (
 	"odradek/broker/coordinators"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -42,7 +43,7 @@ func (h *Handler) shareOffsets(t *task.Task,
 	q kmsg.DescribeShareGroupOffsetsRequestGroup) shareOffsetsGroup {
 	var rejected *share.Rejection
 	switch {
-	case !h.View(h.Image).ShareGroupsEnabled():
+	case !controller.ViewOf(h.Context).ShareGroupsEnabled():
 		rejected = rejection(kafka.ErrUnsupportedVersion)
 	case q.Topics == nil:
 		rejected = h.atCoordinator(t, q.GroupID,

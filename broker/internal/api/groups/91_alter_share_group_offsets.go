@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -36,7 +37,7 @@ func (h *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
 func (h *Handler) changeShareOffsets(t *task.Task, id string,
 	fn func(*task.Task, *shareOperation) *share.Rejection) *share.Rejection {
 	switch {
-	case !h.View(h.Image).ShareGroupsEnabled():
+	case !controller.ViewOf(h.Context).ShareGroupsEnabled():
 		return &share.Rejection{Code: kafka.ErrUnsupportedVersion,
 			Message: kmsg.StringPtr("The version of API is not supported.")}
 	case id == "":

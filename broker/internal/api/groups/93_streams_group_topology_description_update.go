@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -14,7 +15,7 @@ import (
 // Here the group's coordinator keeps it in memory.
 func (h *Handler) streamsDescriptionUpdate(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupTopologyDescriptionUpdateRequest) kmsg.Response {
-	if !h.View(h.Image).StreamsGroupsEnabled() {
+	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)

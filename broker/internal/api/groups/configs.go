@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/classic"
 	"odradek/core/coordinator/group/consumer"
@@ -41,7 +42,7 @@ func cachedConfig[T any](c *configCache[T], img *image.Image, name string,
 // shareSettings returns the effective settings of a share group.
 func (h *Handler) shareSettings(name string) share.Settings {
 	return cachedConfig(&h.shareConfigs, h.Image, name, func(name string) *share.Settings {
-		effective := h.View(h.Image).ShareGroupConfig(name)
+		effective := controller.ViewOf(h.Context).ShareGroupConfig(name)
 		return &share.Settings{
 			SessionTimeout:     kafka.Milliseconds(effective.SessionTimeoutMs),
 			HeartbeatInterval:  kafka.Milliseconds(effective.HeartbeatIntervalMs),
@@ -58,7 +59,7 @@ func (h *Handler) groupConfig(name string) consumer.GroupConfig {
 
 // effectiveGroupConfig merges the group's overrides, the node's settings and the defaults.
 func (h *Handler) effectiveGroupConfig(name string) *consumer.GroupConfig {
-	effective := h.View(h.Image).GroupConfig(name)
+	effective := controller.ViewOf(h.Context).GroupConfig(name)
 	session := kafka.Milliseconds(effective.SessionTimeoutMs)
 	heartbeat := kafka.Milliseconds(effective.HeartbeatIntervalMs)
 	assignment := kafka.Milliseconds(effective.AssignmentIntervalMs)

@@ -9,6 +9,7 @@ import (
 	"odradek/broker/coordinators"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/persister"
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/kafka"
@@ -67,7 +68,7 @@ func (c *Collector) Collect(t *task.Task) (result stats.Groups) {
 	c.shards.OnAll(t, "survey groups", func(t *task.Task, owner *Collector) {
 		byShard[owner.Index()], loaded[owner.Index()] = owner.survey(t)
 	})
-	layers := c.View(c.Image).Layers()
+	layers := controller.ViewOf(c.Context).Layers()
 	groupsMax, _ := layers.Integer(config.MetricsMaxGroups)
 	offsetsMax, _ := layers.Integer(config.MetricsMaxGroupOffsets)
 	all := slices.Concat(byShard...)

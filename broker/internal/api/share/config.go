@@ -1,6 +1,7 @@
 package share
 
 import (
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -37,7 +38,7 @@ func (h *Handler) configOf(group string) *groupConfig {
 	if known := cache.groups[group]; known != nil {
 		return known
 	}
-	c := h.View(h.Image).ShareGroupConfig(group)
+	c := controller.ViewOf(h.Context).ShareGroupConfig(group)
 	cache.groups[group] = &groupConfig{c, sharepartition.Config{
 		LockDuration:      kafka.Milliseconds(c.RecordLockDurationMs),
 		DeliveryLimit:     c.DeliveryCountLimit,

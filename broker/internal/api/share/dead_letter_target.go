@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/dial"
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -33,7 +34,7 @@ type deadLetterTarget struct {
 func (w *DeadLetterWriter) resolve(
 	t *task.Task, name string, source kafka.Partition,
 ) (deadLetterTarget, error) {
-	if problem := w.View(w.Image).CheckDeadLetterName(name); problem != "" {
+	if problem := controller.ViewOf(w.Context).CheckDeadLetterName(name); problem != "" {
 		return deadLetterTarget{}, fmt.Errorf("%w: %s", errTargetName, problem)
 	}
 	code := kafka.ErrUnknownTopicOrPartition
@@ -44,7 +45,7 @@ func (w *DeadLetterWriter) resolve(
 	if topic == nil || topic.PartitionCount() == 0 {
 		return deadLetterTarget{}, fmt.Errorf("%w: %w", errNoTarget, code)
 	}
-	settings := w.View(w.Image).TopicConfig(name)
+	settings := controller.ViewOf(w.Context).TopicConfig(name)
 	if !settings.DeadLetterEnabled {
 		return deadLetterTarget{}, errTargetNotEnabled
 	}

@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker/internal/persister"
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/protocol/wiretag"
 	"odradek/core/sharepartition"
@@ -25,7 +26,7 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 		body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 		live := false
 		body.UnknownTags.Each(func(tag uint32, _ []byte) { live = live || tag == wiretag.LiveCounts })
-		if !live || !h.View(h.Image).ShareGroupsEnabled() {
+		if !live || !controller.ViewOf(h.Context).ShareGroupsEnabled() {
 			return stored(t, q)
 		}
 		return h.liveCounts(t, body)

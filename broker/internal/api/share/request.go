@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/quota"
@@ -99,7 +100,7 @@ func (r *request) handle(t *task.Task) bool {
 // identify validates and authorizes the group and the member, in Kafka's order.
 func (r *request) identify(group, member *string) kafka.ErrorCode {
 	switch h := r.handler; {
-	case !h.View(h.Image).ShareGroupsEnabled():
+	case !controller.ViewOf(h.Context).ShareGroupsEnabled():
 		return kafka.ErrUnsupportedVersion
 	case group == nil:
 		return kafka.ErrInvalidRequest

@@ -191,7 +191,7 @@ func (r *request) named(name *string, topic *image.Topic) kmsg.MetadataResponseT
 func (r *request) create(t *task.Task, names []string) []kafka.ErrorCode {
 	h := r.handler
 	allowed := r.body.Version < 4 || r.body.AllowAutoTopicCreation
-	view := h.View(r.image)
+	view := controller.ViewOf(h.Context).At(r.image)
 	view.Pacer = t
 	creation := controller.NewAutoCreation(view, names, allowed)
 	r.leave()

@@ -1,22 +1,22 @@
-package shard
+package controller
 
 import (
-	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/protocol/statetopic"
+	"odradek/core/shard"
 )
 
 // Uploads is the set of topics that are copied to the object store: the tiered topics, and the
 // state topics that are backed up. The zero value is empty.
 type Uploads struct {
-	view          controller.View
+	view          View
 	tiered, state bool
 }
 
-// Uploads returns the set for an image.
-func (c *Context) Uploads(img *image.Image) Uploads {
-	view := c.View(img)
+// UploadsOf returns a shard's set for an image.
+func UploadsOf(c *shard.Context, img *image.Image) Uploads {
+	view := ViewOf(c).At(img)
 	tiered := view.HasTieredTopics()
 	hasStore := c.World.Objects != nil && (tiered || !c.Node.Remote.IsDefault)
 	return Uploads{view, tiered, hasStore && view.BacksUpState()}
