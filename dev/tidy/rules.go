@@ -15,10 +15,9 @@ type rule struct {
 func rules() []rule {
 	return []rule{
 		{"compile", "all code must compile", nil},
-		{"import-order", "a package imports only what importOrder puts below it", checkImportOrder},
-		{"module-import", "third-party modules are imported only where moduleOrder allows",
+		{"import-order", "a folder imports only those that its row in order.go lists", checkImportOrder},
+		{"module-import", "third-party modules are imported only where modules.go allows",
 			checkModuleImports},
-		{"importable", "a new package is internal, or listed in the root doc.go", checkImportable},
 		{"banned-import", "no os, net, sync, context ... (deterministic code)", checkBannedImports},
 		{"goroutine", "no go statement (deterministic code)", checkStatements},
 		{"channel", "no channels (deterministic code)", nil},
@@ -38,6 +37,7 @@ func rules() []rule {
 		{"file-length", "a file has at most 600 lines, a test file 1,000", checkSizes},
 		{"line-length", "a line has at most 100 columns", nil},
 		{"doc-file", "every package has a doc.go with its package comment", checkDocs},
+		{"doc-map", "the doc.go of a top-level folder names each folder in it", checkFolderMaps},
 		{"doc-comment", "every exported name has a doc comment", nil},
 		{"banned-name", "no package or file is called util, common, helpers, types, misc", checkNames},
 		{"short-name", "Kafka's names are written in full: no hw, leo, lso", nil},

@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"go/ast"
+	"path"
+	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -78,6 +81,36 @@ func checkDocs(t *tree) {
 			t.report(p.files[0].name, 1, "doc-file",
 				"package "+p.dir+" has no doc.go with a package comment",
 				"document its purpose, constraints, invariants, first file to read and page in docs")
+		}
+	}
+}
+
+// checkFolderMaps requires the package comment of each top-level folder to name the folders in it,
+// so that a reader can find code from the top down.
+func checkFolderMaps(t *tree) {
+	comments := map[string]string{}
+	t.eachFile(func(p *pkg, f *file) {
+		if f.name == path.Join(p.dir, "doc.go") {
+			comments[p.dir] = f.syntax.Doc.Text()
+		}
+	})
+	if comments["."] == "" {
+		return // a fixture for another rule
+	}
+	isBreak := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+	reported := map[string]bool{}
+	for _, p := range t.packages {
+		names := strings.Split(p.dir, "/")
+		names = slices.DeleteFunc(names, func(name string) bool { return name == "internal" })
+		if len(names) < 2 {
+			continue
+		}
+		top, folder := names[0], names[1]
+		named := slices.Contains(strings.FieldsFunc(comments[top], isBreak), folder)
+		if !named && !reported[top+"/"+folder] {
+			reported[top+"/"+folder] = true
+			t.report(top+"/doc.go", 1, "doc-map", "the package comment does not name "+folder,
+				"add it to the map, with its subject")
 		}
 	}
 }

@@ -196,65 +196,15 @@ func goldenFixture(t *testing.T, name, got string) {
 	}
 }
 
-func TestParseOrder(t *testing.T) {
-	o := parseOrder("a, b < c < d; # a comment\n e < d/sub;")
-	for _, c := range []struct {
-		from, to string
-		want     bool
-	}{
-		{"c", "a", true}, {"d", "a", true}, {"d", "c", true}, {"d/x", "c", true},
-		{"d/x", "d/y", true}, {"d/sub", "e", true},
-		{"a", "b", false}, {"a", "c", false}, {"c", "d", false}, {"d", "e", false},
-		{"d/sub", "a", false}, {"d", "d/sub", false}, {"nowhere", "a", false}, {"a", "nowhere", false},
-	} {
-		if got := o.allows(c.from, c.to); got != c.want {
-			t.Errorf("may %s import %s: got %v, want %v", c.from, c.to, got, c.want)
-		}
-	}
-}
-
-// A cycle in importOrder would let all packages in the cycle import each other.
-func TestImportOrderHasNoCycle(t *testing.T) {
-	o := parseOrder(importOrder)
-	for _, name := range o.names {
-		if o.below[name][name] {
-			t.Errorf("%s stands below itself", name)
-		}
-	}
-}
-
-// TestInternalLayers checks that importOrder itself keeps the top-level internal directory below
-// the broker and the simulator, and core/base free of domain logic.
-func TestInternalLayers(t *testing.T) {
-	under := func(name string, dirs ...string) bool {
-		return slices.ContainsFunc(dirs, func(dir string) bool {
-			return strings.HasPrefix(name+"/", dir+"/")
-		})
-	}
-	o := parseOrder(importOrder)
-	for _, from := range o.names {
-		for to := range o.below[from] {
-			switch {
-			case under(from, "core/base") && !under(to, "core/base"):
-				t.Errorf("%s may import %s: core/base imports no other layer", from, to)
-			case under(from, "sim/apprun", "sim") && o.allows("sim", to):
-				// sim and cmd/odradek share them, so Go's visibility rule permits no other place.
-			case under(from, "internal") && !under(to, "internal", "core", "diskio", "netio/certs"):
-				t.Errorf("%s may import %s: move the package under its owner", from, to)
-			case inBroker(from) && under(to, "client/admin", "client", "diskio", "netio"):
-				t.Errorf("%s may import %s: the broker uses neither a client nor real I/O", from, to)
+func TestLayersImportOnlyEarlierOnes(t *testing.T) {
+	var earlier []string
+	for _, l := range layers {
+		for imported := range strings.FieldsSeq(l.imports) {
+			if !slices.Contains(earlier, imported) {
+				t.Errorf("%s may import %s, which is not above it", l.dir, imported)
 			}
 		}
-	}
-}
-
-// The determinism rules do not inspect core/base, which the broker may import.
-func TestBrokerCannotImportTheEnvironment(t *testing.T) {
-	o := parseOrder(importOrder)
-	for _, name := range []string{"memlimit", "version", "wait"} {
-		if o.allows("broker", "core/base/"+name) {
-			t.Errorf("the broker may import %s, which depends on the machine or the build", name)
-		}
+		earlier = append(earlier, l.dir)
 	}
 }
 

@@ -45,27 +45,14 @@ type file struct {
 // isDeterministic reports whether the determinism rules apply to a directory. They cover the broker
 // and the stream engine.
 func isDeterministic(dir string) bool {
-	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
-		return name != "statetest"
+	if under(dir, "streams/internal") {
+		return !isTestSupport(dir)
 	}
-	if strings.HasPrefix(dir, "core/placement") ||
-		strings.HasPrefix(dir, "core/protocol/healing") {
-		return true
-	}
-	return inBroker(dir) || dir == "core/remote" || dir == "client/admin/restore" ||
-		dir == "schema/registry/state" || dir == "schema/registry/instance" ||
-		dir == "client/gateway/calls" || dir == "core/variant" ||
-		dir == "lab/protocols"
+	return inBroker(dir) || under(dir, "client/admin/restore", "client/gateway/calls",
+		"schema/registry/state", "schema/registry/instance", "lab/protocols")
 }
 
-func inBroker(dir string) bool {
-	top, _, _ := strings.Cut(dir, "/")
-	switch top {
-	case "core", "replica", "controller", "broker":
-		return true
-	}
-	return false
-}
+func inBroker(dir string) bool { return under(dir, "core", "controller", "replica", "broker") }
 
 var generatedLine = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$`)
 
