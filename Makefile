@@ -93,7 +93,7 @@ THREADED    = $(patsubst ./%/,odradek/%,$(dir $(shell $(GREP_GO) --exclude='*_te
 PRODUCT    := $(addprefix odradek/,netio% diskio% node% client% schema% connect% streams% \
 	cmd/internal/cli cmd/internal/serve cmd/odradek/%)
 TOOLS      := $(addprefix odradek/,$(addprefix cmd/odradek/internal/,bench jepsen learn sim))
-SHARED     := $(addprefix odradek/,cmd/odradek core/wire/schema connect/internal/httptransport \
+SHARED     := $(addprefix odradek/,cmd/odradek core/wire/fields connect/internal/httptransport \
 	connect/httpsink schema/registry/state)
 RACE_PACKAGES = $(filter $(SHARED) $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
 REST_PACKAGES = $(filter-out $(RACE_PACKAGES),$(UNCLAIMED))

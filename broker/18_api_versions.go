@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/kraft"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/session"
 	"odradek/controller"
@@ -82,7 +82,7 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	if broker := s.ctx.Image.Broker(s.ctx.Node.NodeID); broker != nil && s.ctx.IsBroker() {
 		supported = broker.Features
 	} else if s.ctx.Node.Cluster != nil {
-		supported = cluster.Features()
+		supported = kraft.Features()
 	}
 	for _, f := range supported {
 		if f.Min == 0 && version < 4 || strings.HasPrefix(f.Name, controller.OwnFeaturePrefix) {

@@ -3,7 +3,7 @@ package broker
 import (
 	"slices"
 
-	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/kraft"
 	"odradek/controller"
 	"odradek/controller/ledger"
 	"odradek/core/kafka"
@@ -13,7 +13,7 @@ import (
 )
 
 // enqueueImage queues an image to be applied in order.
-func (s *Shard) enqueueImage(update cluster.ImageUpdate) {
+func (s *Shard) enqueueImage(update kraft.ImageUpdate) {
 	s.updates = append(s.updates, update)
 	if len(s.updates) == 1 {
 		s.ctx.World.Loop.SpawnIn(task.Priority, "apply metadata", s.applyUpdates)
@@ -84,7 +84,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 		s.ctx.Counters.Changes.Count(changes.Topics, s.ctx.Node.NodeID, s.cluster.IsActiveController())
 	}
 
-	s.partitions.DropDeleted(t, changes.Topics, cluster.IsFork(s.ctx.Image, next))
+	s.partitions.DropDeleted(t, changes.Topics, kraft.IsFork(s.ctx.Image, next))
 	for _, change := range changes.Topics {
 		if change.New != nil {
 			s.replication.ReplaceMissing(t, change)
@@ -94,7 +94,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	}
 	before := s.ctx.Image
 	s.ctx.Image = next
-	if cluster.IsFork(before, next) {
+	if kraft.IsFork(before, next) {
 		s.replication.NoteFork()
 	}
 	s.replication.ThrottleMoves(movesChanged)

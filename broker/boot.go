@@ -15,7 +15,7 @@ import (
 // then starts the node: it recovers the log directories, loads the metadata, registers the broker,
 // and has every shard open its partitions and listeners. A node that cannot start halts.
 func Boot(w *env.World, c Config) *Shard {
-	ctx, err := shard.NewContext(w, c.Static, c.Tell)
+	ctx, err := shard.NewContext(w, c.Static, c.Notify)
 	if err != nil {
 		w.Halt(err)
 		return nil
@@ -86,7 +86,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	s.store.RemoveLeftovers()
 	s.store.StartProbes()
 	report := s.recoveryReport()
-	report.Opening, report.Aside = t.Now().Since(recovered), aside
+	report.Opening, report.MovedAside = t.Now().Since(recovered), aside
 	offline := make([][]error, s.ctx.World.Shards.Count())
 	s.shards.OnAll(t, "serve", func(_ *task.Task, other *Shard) {
 		offline[other.ctx.Index()] = other.partitions.TakeOffline()

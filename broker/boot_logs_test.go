@@ -38,8 +38,8 @@ func (n *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report)
 	next.shard = Boot(&env.World{
 		Loop: next.loop, Clock: next, Random: &counterRandom{n: 99}, Network: next,
 		Disk: &ringDisk{Disk: disk}, Shards: next, Trace: next,
-		Beside: func(_ *task.Task, work func()) { work() },
-		Halt:   func(reason error) { n.t.Errorf("halted: %v", reason) },
+		OnWorker: func(_ *task.Task, work func()) { work() },
+		Halt:     func(reason error) { n.t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journalOptions(n.t),
 		Ready: func(_ []config.Listener, r Report) { serves, report = true, r }})
 	for i := 0; !serves && i < 1000; i++ {
@@ -81,9 +81,9 @@ func TestUnknownLogsArePreserved(t *testing.T) {
 		copyDir(t, disk, testTopic+"-0", "my.backup-delete")
 		copyDir(t, disk, testTopic+"-0", "gone-0.0123456789abcdef0123456789abcdef-delete")
 	})
-	if len(report.Aside) != 1 || !strings.HasPrefix(report.Aside[0], "lost-3.") ||
-		!strings.HasSuffix(report.Aside[0], "-stray") {
-		t.Fatalf("set aside: %v", report.Aside)
+	if len(report.MovedAside) != 1 || !strings.HasPrefix(report.MovedAside[0], "lost-3.") ||
+		!strings.HasSuffix(report.MovedAside[0], "-stray") {
+		t.Fatalf("set aside: %v", report.MovedAside)
 	}
 	for range 100 {
 		next.turn()
@@ -100,8 +100,8 @@ func TestUnknownLogsArePreserved(t *testing.T) {
 			}
 		}
 	})
-	if len(report.Aside) != 0 || len(report.Offline) != 0 {
-		t.Errorf("second restart: %v, %v", report.Aside, report.Offline)
+	if len(report.MovedAside) != 0 || len(report.Offline) != 0 {
+		t.Errorf("second restart: %v, %v", report.MovedAside, report.Offline)
 	}
 	aside := slices.ContainsFunc(dirs, func(d string) bool { return strings.HasPrefix(d, "lost-3.") })
 	if !aside || !slices.Contains(dirs, "my.backup-delete") || slices.ContainsFunc(dirs,

@@ -1,7 +1,7 @@
 package broker
 
 import (
-	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/kraft"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -24,10 +24,10 @@ func (c callbacks) Dispatch(k session.Ticket, r *session.RawRequest) { c.shard.d
 // Disconnected implements session.Dispatcher.
 func (c callbacks) Disconnected(id kafka.BrokerID) { c.shard.cluster.BrokerDisconnected(id) }
 
-// EnqueueImage implements cluster.Host.
-func (c callbacks) EnqueueImage(update cluster.ImageUpdate) { c.shard.enqueueImage(update) }
+// EnqueueImage implements kraft.Host.
+func (c callbacks) EnqueueImage(update kraft.ImageUpdate) { c.shard.enqueueImage(update) }
 
-// AwaitDisqualified implements cluster.Host.
+// AwaitDisqualified implements kraft.Host.
 func (c callbacks) AwaitDisqualified(t *task.Task) { c.shard.replication.AwaitDisqualified(t) }
 
 // BecameLeader implements partitions.Observer.

@@ -57,9 +57,9 @@ type Config struct {
 	// Ready, when set, is called once on shard 0 when the node is ready, with the bound listeners and
 	// the startup report.
 	Ready func(listeners []config.Listener, report Report)
-	// Tell, when set, is called on any shard with a non-fatal problem for the operator, such as a
+	// Notify, when set, is called on any shard with a non-fatal problem for the operator, such as a
 	// partition that can no longer be compacted.
-	Tell func(err error)
+	Notify func(err error)
 	// SetLogLevel, when set, is called on shard 0 when an operator changes the level of World.Log.
 	SetLogLevel func(env.Level)
 }
@@ -83,9 +83,9 @@ type Report struct {
 	// Strays are directories with a partition's name that were ignored, because their topic ID is
 	// missing or they duplicate another directory.
 	Strays []string
-	// Aside lists the new names of directories that were moved aside because the metadata does not
+	// MovedAside lists the new names of directories that were moved aside because the metadata does not
 	// list them.
-	Aside []string
+	MovedAside []string
 }
 
 // Certificates manages the keys and certificates of a node's TLS listeners, outside the shards.

@@ -63,7 +63,7 @@ func TestCostlyBatchWithLogAppendTime(t *testing.T) {
 		config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
 	n.createTopic(1)
 	w := new(pausedWorker)
-	n.shard.ctx.World.Beside = w.run
+	n.shard.ctx.World.OnWorker = w.run
 	sent := n.send(0, costlyBatch(7, 0))
 	n.wallOffset += 5
 	w.release(n)

@@ -2,7 +2,7 @@ package broker
 
 import (
 	"odradek/broker/internal/api/admin"
-	"odradek/broker/internal/api/topology"
+	"odradek/broker/internal/api/metadata"
 	"odradek/broker/internal/session"
 	"odradek/core/assert"
 	"odradek/core/wire"
@@ -11,7 +11,7 @@ import (
 // addRoutes registers the handlers of the APIs whose requests each run in their own task.
 func (s *Shard) addRoutes(administration *admin.Handler) {
 	s.handlers = session.Routes{}
-	topology.New(s.ctx, s.access, s.store, s.cluster).AddRoutes(s.handlers)
+	metadata.New(s.ctx, s.access, s.store, s.cluster).AddRoutes(s.handlers)
 	session.Route(s.handlers, s.apiVersions)
 	for _, component := range []interface{ AddRoutes(session.Routes) }{s.sessions, s.cluster,
 		s.router, s.persister, s.groups, s.transactions, s.fetch, s.share, s.telemetry, s.logDirs,

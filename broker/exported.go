@@ -5,7 +5,7 @@ import (
 
 	"odradek/broker/internal/api/produce"
 	"odradek/broker/internal/api/transactions"
-	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/kraft"
 	"odradek/broker/internal/membership"
 	"odradek/controller/lineage"
 	"odradek/controller/snapshot"
@@ -21,14 +21,14 @@ const (
 	Appends = produce.AppendEvent
 	// EndsTransaction is traced when a leader appends a transaction marker.
 	EndsTransaction = transactions.MarkerEvent
-	// LogIsCut is traced when a follower truncates its log.
-	LogIsCut = replication.TruncationEvent
+	// TruncationEvent is traced when a follower truncates its log.
+	TruncationEvent = replication.TruncationEvent
 	// ISRChanges is traced when a leader proposes ISR changes to the controller.
 	ISRChanges = replication.ISRChangeEvent
 	// SnapshotInstalled is traced when a node stores a metadata snapshot from the quorum leader.
-	SnapshotInstalled = cluster.SnapshotInstalledEvent
+	SnapshotInstalled = kraft.SnapshotInstalledEvent
 	// VotersChange is traced when the quorum leader appends a new voter set.
-	VotersChange = cluster.VotersChangeEvent
+	VotersChange = kraft.VotersChangeEvent
 )
 
 // NodeIDTag is the tagged field of DescribeQuorum with which a joining node reserves a node ID.
@@ -51,16 +51,16 @@ var (
 	ErrMetadataLog = snapshot.ErrMetadataLog
 )
 
-// LoginCounts counts the SASL authentications of a shard.
-type LoginCounts struct {
+// AuthenticationCounts counts the SASL authentications of a shard.
+type AuthenticationCounts struct {
 	Succeeded, Failed, Renewed int64
 	// Expired counts connections closed because their session or credential expired.
 	Expired int64
 }
 
 // Features returns the feature ranges with which a node registers in a cluster.
-func Features() []record.Feature { return cluster.Features() } //sim:unreached for migrate check
+func Features() []record.Feature { return kraft.Features() } //sim:unreached for migrate check
 
 // IsUnregistered reports whether a node has halted because the controller no longer has its
 // registration.
-func IsUnregistered(reason error) bool { return errors.Is(reason, cluster.ErrUnregistered) }
+func IsUnregistered(reason error) bool { return errors.Is(reason, kraft.ErrUnregistered) }

@@ -101,7 +101,7 @@ func TestListOffsetsGivesAFollowerTheLogEndOffset(t *testing.T) {
 	both := []kafka.BrokerID{self, self + 1}
 	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
 		Replicas: both, ISR: both})
-	r.ForgetHighWatermark()
+	r.ResetHighWatermark()
 	for from, want := range map[kafka.BrokerID]int64{self + 1: 1, kafka.NoBroker: 0} {
 		q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: int32(from),
 			Topics: []kmsg.ListOffsetsRequestTopic{{Topic: testTopic,

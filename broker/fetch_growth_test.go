@@ -162,7 +162,7 @@ func TestWideFetchesReuseTheirBuffers(t *testing.T) {
 	}
 }
 
-func TestIgnoredFetchSessionsMakeRoomForOthers(t *testing.T) {
+func TestIgnoredFetchSessionsAreEvictedForOthers(t *testing.T) {
 	n := newTestNode(t, 1, config.Entry{Name: config.FetchSessionCacheSlots, Value: "100"})
 	q := fullFetch(1, 0, 0)
 	reader, careless := newIdleReader(n, kafka.NoBroker), n.connect()
@@ -216,7 +216,7 @@ func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
 	const partitions = 50_000
 	n := newTestNode(t, 1)
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) {
+	n.shard.ctx.World.OnWorker = func(_ *task.Task, work func()) {
 		onWorkers += suite.AllocatedBytes(work)
 	}
 	incremental := fullFetch(partitions, 1, 0)

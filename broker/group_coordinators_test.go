@@ -168,7 +168,7 @@ func TestInterruptedTopicDeletion(t *testing.T) {
 			c.deleteTopic()
 		}
 		n.runTask(func(t *task.Task) {
-			running.Ask(t, func(coordinator.Machine, coordinator.Moment) (d coordinator.Decision) {
+			running.Execute(t, func(coordinator.Machine, coordinator.Moment) (d coordinator.Decision) {
 				d.Write(offsetRecord(5, kafka.TopicID{}))
 				return d
 			})
@@ -419,7 +419,7 @@ func TestTopicDeletionDuringCoordinatorLoad(t *testing.T) {
 	n.shard.router.BecameLeader(hosted)
 	n.runUntilIdle()
 	location, _ := n.coordinatorOf("readers")
-	if code := location.Refusal(); code != kafka.ErrCoordinatorNotAvailable {
+	if code := location.Rejection(); code != kafka.ErrCoordinatorNotAvailable {
 		t.Fatalf("with an unreadable log the coordinator returns %v", code)
 	}
 	q := kmsg.NewPtrDeleteTopicsRequest()
@@ -429,7 +429,7 @@ func TestTopicDeletionDuringCoordinatorLoad(t *testing.T) {
 	disk.Before = nil
 	n.loop.Turn(n.Now().Plus(time.Second))
 	n.runUntilIdle()
-	if code := location.Refusal(); code != kafka.None {
+	if code := location.Rejection(); code != kafka.None {
 		t.Fatalf("with a readable log the coordinator returns %v", code)
 	}
 	for r := range groupsOf(location).Stored() {

@@ -16,7 +16,7 @@ import (
 // allocatedOnShard returns the bytes that work allocates outside of worker threads.
 func (n *testNode) allocatedOnShard(work func()) int64 {
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, job func()) {
+	n.shard.ctx.World.OnWorker = func(_ *task.Task, job func()) {
 		onWorkers += suite.AllocatedBytes(job)
 	}
 	total := suite.AllocatedBytes(work)

@@ -15,7 +15,7 @@ import (
 	"odradek/core/wire"
 )
 
-// pausedWorker implements World.Beside. Each job waits until the test releases it.
+// pausedWorker implements World.OnWorker. Each job waits until the test releases it.
 type pausedWorker struct {
 	waiting task.Signal
 	// begun counts the submitted jobs, and released those that may finish.
@@ -39,7 +39,7 @@ func (w *pausedWorker) release(n *testNode) {
 // newPausedWorkerNode returns a node that validates large batches only when the test releases them.
 func newPausedWorkerNode(t *testing.T, settings ...config.Entry) (*testNode, *pausedWorker) {
 	n, w := newTestNode(t, 2, settings...), new(pausedWorker)
-	n.shard.ctx.World.Beside = w.run
+	n.shard.ctx.World.OnWorker = w.run
 	return n, w
 }
 

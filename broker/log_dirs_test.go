@@ -67,8 +67,8 @@ func (n *diskNode) boot(metadata string, dirs ...string) {
 	h.wallOffset = 10_000 * kafka.Timestamp(n.boots)
 	w := &env.World{Loop: h.loop, Clock: h, Random: &counterRandom{n: 100 * n.boots}, Network: h,
 		Disk: n.disks[metadata], Shards: h, Trace: h, Objects: n.objects,
-		Beside: func(_ *task.Task, work func()) { work() },
-		Halt:   func(reason error) { n.halted = reason }}
+		OnWorker: func(_ *task.Task, work func()) { work() },
+		Halt:     func(reason error) { n.halted = reason }}
 	for _, name := range dirs {
 		entry := env.LogDir{Path: name, Disk: n.disks[name]}
 		if name == "unopened" {
@@ -319,7 +319,7 @@ func TestSourceOfAMoveReturnsBeforeItsTarget(t *testing.T) {
 
 func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
 	const inventory = "odradek.log-dirs"
-	for name, damage := range map[string]func(n *diskNode){
+	for name, corrupt := range map[string]func(n *diskNode){
 		"intact inventory":  func(*diskNode) {},
 		"missing inventory": func(n *diskNode) { suite.NoError(n.t, n.disks["m"].Remove(inventory)) },
 		"empty inventory":   func(n *diskNode) { n.write("m", inventory, nil) },
@@ -334,7 +334,7 @@ func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
 			n.expect(map[string]int64{"a": 1, "b": 1})
 			n.stop()
 			n.disks["a"] = backup
-			damage(n)
+			corrupt(n)
 			n.boot("m", "a", "c")
 			n.expect(nil)
 			n.boot("m", "a", "b", "c")

@@ -141,7 +141,7 @@ func TestPagedMetadataFollowsVersionsAndACLs(t *testing.T) {
 func TestLargeMetadataWorkLeavesTheShard(t *testing.T) {
 	n := newTestNode(t, 1, withAuthorizer()...)
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) {
+	n.shard.ctx.World.OnWorker = func(_ *task.Task, work func()) {
 		onWorkers += suite.AllocatedBytes(work)
 	}
 	c, frame := n.connect(), frameOf(manyACLs("t", 3000), wire.KeyCreateACLs)
@@ -156,7 +156,7 @@ func TestLargeMetadataWorkLeavesTheShard(t *testing.T) {
 
 func TestNodesDoNotQueueBehindClientDecisions(t *testing.T) {
 	n := newTestNode(t, 1, withAuthorizer()...)
-	n.shard.ctx.World.Beside = func(t *task.Task, work func()) {
+	n.shard.ctx.World.OnWorker = func(t *task.Task, work func()) {
 		t.Yield()
 		work()
 	}

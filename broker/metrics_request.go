@@ -17,14 +17,14 @@ import (
 // listOffsetsTimeout is the timeout of a ListOffsets request to another broker.
 const listOffsetsTimeout = 2 * time.Second
 
-// AskForMetrics handles a request from an in-process exporter. The exporter reads offsets and
+// CollectMetrics handles a request from an in-process exporter. The exporter reads offsets and
 // groups like a client but bypasses the listeners, so it needs no certificate, credentials or ACL.
 // payload is a frame without its length prefix. done receives a complete frame, or nil if the
 // request is not an allowed read. The parameter to is the address of the target broker. Only
 // ListOffsets is forwarded there; other requests are handled locally.
 //
 // It must be called on the thread of shard 0, after the node is ready.
-func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []byte)) {
+func (s *Shard) CollectMetrics(to env.Address, payload []byte, done func(frame []byte)) {
 	header, rest, err := wire.ParseRequestHeader(payload)
 	if err != nil || !isForMetrics(header.Key) {
 		done(nil)
@@ -98,7 +98,7 @@ func (s *Shard) sendToBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.
 		p := s.dialer.NewBrokerPeer(to, fmt.Sprintf("broker-%d-metrics", s.ctx.Node.NodeID))
 		p.Expect(s.ctx.ClusterID, broker.ID)
 		defer p.Close()
-		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // response is nil on error
+		response, _ := p.Request(t, q, t.Now().Plus(listOffsetsTimeout)) // response is nil on error
 		return response
 	}
 	return nil

@@ -47,8 +47,8 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 // omittedTopics returns the topics beyond metrics.max.partitions. A topic without a local replica
 // counts as one, because it still has a series.
 func (s *Shard) omittedTopics(t *task.Task) map[string]bool {
-	room, _ := controller.ViewOf(s.ctx).Layers().Integer(config.MetricsMaxPartitions)
-	if int64(s.ctx.Image.PartitionCount()) <= room {
+	capacity, _ := controller.ViewOf(s.ctx).Layers().Integer(config.MetricsMaxPartitions)
+	if int64(s.ctx.Image.PartitionCount()) <= capacity {
 		return nil
 	}
 	omitted := map[string]bool{}
@@ -58,8 +58,8 @@ func (s *Shard) omittedTopics(t *task.Task) map[string]bool {
 			t.Pace(1)
 			replicas += stats.One(slices.Contains(p.Replicas, s.ctx.Node.NodeID))
 		}
-		if size := max(replicas, 1); size <= room {
-			room -= size
+		if size := max(replicas, 1); size <= capacity {
+			capacity -= size
 		} else {
 			omitted[topic.Name] = true
 		}

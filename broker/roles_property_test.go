@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
-	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/kraft"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/wire"
@@ -27,7 +27,7 @@ func (n *testNode) enqueueLeader(leader kafka.BrokerID) {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.shard.enqueueImage(cluster.ImageUpdate{Image: next, Changes: changes})
+	n.shard.enqueueImage(kraft.ImageUpdate{Image: next, Changes: changes})
 }
 
 // waitingClient has sent one request.

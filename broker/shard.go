@@ -8,9 +8,9 @@ import (
 	"odradek/broker/internal/api/produce"
 	"odradek/broker/internal/api/share"
 	"odradek/broker/internal/api/transactions"
-	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/dial"
+	"odradek/broker/internal/kraft"
 	"odradek/broker/internal/logdirs"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/persister"
@@ -43,7 +43,7 @@ type Shard struct {
 	dialer       *dial.Dialer
 	timekeeper   *timekeeper.Keeper
 	member       *membership.Member
-	cluster      *cluster.Manager
+	cluster      *kraft.Manager
 	janitor      *janitor.Janitor
 	partitions   *partitions.Table
 	replication  *replication.Manager
@@ -65,7 +65,7 @@ type Shard struct {
 	// outOfDescriptors is Config.OutOfDescriptors.
 	outOfDescriptors func() bool
 	// updates are the metadata images that wait to be applied, in order.
-	updates []cluster.ImageUpdate
+	updates []kraft.ImageUpdate
 	// identified is set on shard 0 once meta.properties has been read. stopRequested is set by Stop.
 	identified, stopRequested bool
 	// startupAborted is set while a failed startup closes the log directories.
@@ -79,7 +79,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	ctx.MemoryBytes = c.MemoryBytes
 	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
-	ctx.Refuse = s.abort
+	ctx.Abort = s.abort
 	s.clientState = quotas.NewStateLimiter(ctx, c.MachineMemoryBytes)
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
@@ -95,7 +95,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.dialer = dial.New(ctx, s.sessions)
 	s.timekeeper = timekeeper.New(ctx, s.store, s.dialer)
 	s.member = membership.New(ctx, s.dialer, c.Lost)
-	s.cluster = cluster.New(ctx, cluster.Dependencies{Host: up, Store: s.store, Member: s.member,
+	s.cluster = kraft.New(ctx, kraft.Dependencies{Host: up, Store: s.store, Member: s.member,
 		Dialer: s.dialer, Access: s.access, Quotas: s.quotas, Scrubber: s.scrubber,
 		Sessions: s.sessions, Timekeeper: s.timekeeper,
 		StoreFailing: func() bool { return s.janitor.Failing() }}, c.FirstUsers)

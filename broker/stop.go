@@ -27,7 +27,7 @@ func (s *Shard) Stop(done func(clean bool)) {
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
-// abort implements shard.Context.Refuse. It halts the node. If the node is still starting and has
+// abort implements shard.Context.Abort. It halts the node. If the node is still starting and has
 // opened its journals, abort first closes the log directories, unless reason is an I/O error.
 func (s *Shard) abort(reason error) {
 	w := s.ctx.World

@@ -30,7 +30,7 @@ type testNode struct {
 	t        testing.TB
 	shard    *Shard
 	loop     *task.Loop
-	acceptor env.Door
+	acceptor env.ConnHandler
 	inbox    []any
 	// handler receives the shard's mailbox messages.
 	handler func(from int, message any)
@@ -77,8 +77,8 @@ func bootTestNode(t testing.TB, disk env.Disk, settings ...config.Entry) *testNo
 	n.shard = Boot(&env.World{
 		Loop: n.loop, Clock: n, Random: &counterRandom{}, Network: n,
 		Disk: disk, Shards: n, Trace: n,
-		Beside: func(_ *task.Task, work func()) { work() },
-		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
+		OnWorker: func(_ *task.Task, work func()) { work() },
+		Halt:     func(reason error) { t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journalOptions(t),
 		Telemetry: func(p *telemetry.Push) error { n.telemetry(p); return nil },
 		Ready:     func([]config.Listener, Report) { serves = true }})
@@ -134,15 +134,15 @@ func (n *testNode) CheckedWall() kafka.Timestamp {
 	return walltime.Origin(1_700_000_000_000).At(n.Now())
 }
 
-func (n *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
-	n.acceptor = door
+func (n *testNode) Listen(_ env.Address, _ env.Options, handler env.ConnHandler) (env.Listener, error) {
+	n.acceptor = handler
 	return n, nil
 }
 
 // LimitConnections implements env.Network. It enforces no limits.
 func (n *testNode) LimitConnections(env.ConnectionLimits) {}
 
-func (n *testNode) Dial(*task.Task, env.Address, env.Options, env.Door, kafka.Instant) (
+func (n *testNode) Dial(*task.Task, env.Address, env.Options, env.ConnHandler, kafka.Instant) (
 	env.Conn, error) {
 	return nil, env.ErrRefused
 }

@@ -20,7 +20,7 @@ import (
 func newSurvivor(t *testing.T) *node {
 	n := newNode(t)
 	n.addBrokers(t, 3)
-	n.makeTopic(t, "a", 3)
+	n.addTopic(t, "a", 3)
 	id := n.view.Image.Topic("a").ID
 	var changes []record.Record
 	for p, isr := range [][]kafka.BrokerID{{1, 2, 3}, {2, 1}, {3}} {

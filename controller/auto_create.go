@@ -53,8 +53,8 @@ func NewAutoCreation(v View, names []string, allowed bool) *AutoCreation {
 	return a
 }
 
-// Answered updates Codes from the controller's response to Request.
-func (a *AutoCreation) Answered(response *kmsg.CreateTopicsResponse) {
+// OnResponse updates Codes from the controller's response to Request.
+func (a *AutoCreation) OnResponse(response *kmsg.CreateTopicsResponse) {
 	failed := map[string]kafka.ErrorCode{}
 	for _, topic := range response.Topics {
 		switch code := kafka.ErrorCode(topic.ErrorCode); code {

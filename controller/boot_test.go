@@ -58,8 +58,8 @@ func TestBootstrapOfAnExistingLog(t *testing.T) {
 	}
 }
 
-// makeTopic creates a topic with defaults.
-func (n *node) makeTopic(t testing.TB, name string, partitions int32) {
+// addTopic creates a topic with defaults.
+func (n *node) addTopic(t testing.TB, name string, partitions int32) {
 	t.Helper()
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Version = 7
@@ -76,7 +76,7 @@ func (n *node) makeTopic(t testing.TB, name string, partitions int32) {
 // A restarted broker has a new incarnation ID and broker epoch, and leads in new leader epochs.
 func TestRestartBumpsEpochs(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 2)
+	n.addTopic(t, "a", 2)
 	before := n.view.Image.Broker(1)
 	offset := n.next
 	n.apply(t, controller.RegisterBroker(n.view, controller.Registration{BrokerID: 1,
@@ -96,7 +96,7 @@ func TestRestartBumpsEpochs(t *testing.T) {
 // Kafka leaves behind.
 func TestRegistrationElectsLeaderOfLeaderlessPartition(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	change := record.NewPartitionChange(n.view.Image.Topic("a").ID, 0)
 	change.Leader = kafka.NoBroker
 	n.apply(t, []record.Record{change})
@@ -126,7 +126,7 @@ func TestRegistrationElectsEligibleReplica(t *testing.T) {
 		"no known replica":         {none, none, none, kafka.NoBroker},
 	} {
 		n := newNode(t)
-		n.makeTopic(t, "a", 1)
+		n.addTopic(t, "a", 1)
 		change := record.NewPartitionChange(n.view.Image.Topic("a").ID, 0)
 		change.Leader, change.ISR, change.ELR, change.LastKnownELR = kafka.NoBroker, c.isr, c.elr, c.last
 		n.apply(t, []record.Record{change})
@@ -146,7 +146,7 @@ func TestRegistrationElectsEligibleReplica(t *testing.T) {
 // partition as missing from that directory.
 func TestRegistrationUpdatesPartitionDirectory(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 2)
+	n.addTopic(t, "a", 2)
 	topic := n.view.Image.Topic("a").ID
 	elsewhere := record.UUID{9}
 	for p := range kafka.Partition(2) {
@@ -214,7 +214,7 @@ func TestAutoCreation(t *testing.T) {
 	if topic := n.view.Image.Topic("new"); topic.PartitionCount() != 3 {
 		t.Errorf("%d partitions", topic.PartitionCount())
 	}
-	n.makeTopic(t, "a.b", 1)
+	n.addTopic(t, "a.b", 1)
 	_, codes = n.autoCreateTopics([]string{"a_b"}, true)
 	if codes[0] != kafka.ErrInvalidTopicException {
 		t.Errorf("a name that collides: %v", codes)
@@ -234,7 +234,7 @@ func TestAutoCreation(t *testing.T) {
 
 func TestTopicConfig(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "log.segment.bytes", Value: "2000000"})
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	value := "7"
 	n.apply(t, []record.Record{
 		&record.ConfigRecord{ResourceType: record.TopicResource, ResourceName: "a",
@@ -341,7 +341,7 @@ func BenchmarkOneOfTenThousand(b *testing.B) {
 	b.Run("create and delete", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			n.makeTopic(b, "one", 1)
+			n.addTopic(b, "one", 1)
 			n.apply(b, []record.Record{
 				&record.RemoveTopicRecord{TopicID: n.view.Image.Topic("one").ID}})
 		}

@@ -17,7 +17,7 @@ func withPeerValidation(decisions []Decision) []Decision {
 		decisions[i].Decide = func(v View, caller *kafka.Caller, q kmsg.Request) (
 			[]record.Record, kmsg.Response) {
 			if !isWellFormed(q) {
-				return nil, Refuse(q, kafka.ErrInvalidRequest)
+				return nil, Reject(q, kafka.ErrInvalidRequest)
 			}
 			return d.Decide(v, caller, q)
 		}

@@ -28,7 +28,7 @@ func TestMalformedPeerRequestsWriteNothing(t *testing.T) {
 					{NewISR: []int32{2}}, {NewISR: []int32{1}}}}}},
 	} {
 		records, response := decisions[q.Key()].Decide(c.view, nil, q)
-		if len(records) > 0 || !reflect.DeepEqual(response, Refuse(q, kafka.ErrInvalidRequest)) {
+		if len(records) > 0 || !reflect.DeepEqual(response, Reject(q, kafka.ErrInvalidRequest)) {
 			t.Errorf("%s: %d records, response %+v", name, len(records), response)
 		}
 	}

@@ -28,8 +28,8 @@ func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 	})
 }
 
-// Refuse returns a response with a top-level error for a node's request, or nil for other APIs.
-func Refuse(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+// Reject returns a response with a top-level error for a node's request, or nil for other APIs.
+func Reject(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.AlterPartitionResponse:

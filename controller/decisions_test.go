@@ -13,7 +13,7 @@ import (
 // If the records cannot be written, no part of the response reports success. Earlier errors remain.
 func TestFailedWriteReportsNoSuccess(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "there", 1)
+	n.addTopic(t, "there", 1)
 	creation := kmsg.NewPtrCreateTopicsRequest()
 	creation.Version = 7
 	for _, name := range []string{"new", "there"} {

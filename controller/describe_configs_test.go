@@ -13,7 +13,7 @@ import (
 func TestRepeatedResourcesAreLimited(t *testing.T) {
 	const mentions = 2000
 	n := newNode(t)
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version, q.IncludeDocumentation, q.IncludeSynonyms = 4, true, true
 	add := func(kind kmsg.ConfigResourceType, name string) {

@@ -15,7 +15,7 @@ import (
 // electleaders script in jepsen/oracle.
 func TestElectsOnlyLiveBrokers(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 5)
+	n.addTopic(t, "a", 5)
 	id := n.view.Image.Topic("a").ID
 	elsewhere := record.NewPartitionChange(id, 1)
 	elsewhere.Replicas = []kafka.BrokerID{2, 1}

@@ -43,7 +43,7 @@ func ErrorResponse(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorC
 		return e.reassignmentList(q)
 	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest,
 		*kmsg.ExpireDelegationTokenRequest:
-		return RefuseTokens(caller, request, code)
+		return RejectTokens(caller, request, code)
 	case *kmsg.UpdateFeaturesRequest:
 		return &kmsg.UpdateFeaturesResponse{ErrorCode: e.code, ErrorMessage: message}
 	case *kmsg.UnregisterBrokerRequest:
@@ -57,7 +57,7 @@ func ErrorResponse(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorC
 	case *kmsg.RemoveRaftVoterRequest:
 		return &kmsg.RemoveRaftVoterResponse{ErrorCode: e.code, ErrorMessage: message}
 	}
-	return Refuse(request, code)
+	return Reject(request, code)
 }
 
 // requestError builds the responses that repeat an error for each entry of the request.

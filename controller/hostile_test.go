@@ -76,7 +76,7 @@ func TestRecordBytesLimit(t *testing.T) {
 // collected before their names were checked.
 func TestManyUnknownSettings(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "there", 1)
+	n.addTopic(t, "there", 1)
 	value := "1"
 	request := alter(2, "there", "0", value, kmsg.IncrementalAlterConfigOpSet)
 	creation := kmsg.NewPtrCreateTopicsRequest()
@@ -101,7 +101,7 @@ func TestManyUnknownSettings(t *testing.T) {
 
 func TestListsAreChangedItemByItem(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	const name = "leader.replication.throttled.replicas"
 	resource := image.Resource{Type: record.TopicResource, Name: "a"}
 	for _, step := range []struct {
@@ -125,7 +125,7 @@ func TestListsAreChangedItemByItem(t *testing.T) {
 // long to create, which would fail every startup.
 func TestPartitionsPerTopicLimit(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "t", 1)
+	n.addTopic(t, "t", 1)
 	grow := func(count int32) kafka.ErrorCode {
 		request := kmsg.NewPtrCreatePartitionsRequest()
 		topic := kmsg.NewCreatePartitionsRequestTopic()

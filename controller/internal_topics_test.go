@@ -55,7 +55,7 @@ func TestOffsetsTopicCreationErrors(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	taken := newNode(t)
-	taken.makeTopic(t, "__consumer.offsets", 1)
+	taken.addTopic(t, "__consumer.offsets", 1)
 	if records, code := taken.createOffsetsTopic(); len(records) != 0 ||
 		code != kafka.ErrInvalidTopicException {
 		t.Errorf("a name that collides: %d records, %s", len(records), code)

@@ -35,10 +35,10 @@ func (s *Sessions) register(now kafka.Instant, v View, q *kmsg.BrokerRegistratio
 	if before != nil && before.IncarnationID != q.IncarnationID &&
 		slices.Contains(replaced.ids, q.IncarnationID) &&
 		(s.Live(now, id) || now.Since(replaced.at) < s.timeout) {
-		return nil, Refuse(q, kafka.ErrDuplicateBrokerRegistration).(*kmsg.BrokerRegistrationResponse)
+		return nil, Reject(q, kafka.ErrDuplicateBrokerRegistration).(*kmsg.BrokerRegistrationResponse)
 	}
 	if s.defersRegistration(now, v.Image, q) {
-		return nil, Refuse(q, kafka.ErrNotController).(*kmsg.BrokerRegistrationResponse)
+		return nil, Reject(q, kafka.ErrNotController).(*kmsg.BrokerRegistrationResponse)
 	}
 	records, response := v.RegisterRequest(q, s.Live(now, id))
 	if before != nil && len(records) > 0 {

@@ -91,7 +91,7 @@ func TestLastTopicExceedsSizeLimit(t *testing.T) {
 // The metadata log cannot store long values.
 func TestLongValuesAreRejected(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	value := strings.Repeat("0:1,", 10_000) + "0:1"
 	for kind, name := range map[kmsg.ConfigResourceType]string{2: "a", 4: "1"} {
 		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
@@ -118,7 +118,7 @@ func TestLongValuesAreRejected(t *testing.T) {
 // Documentation is returned only on request.
 func TestDocumentationOnRequest(t *testing.T) {
 	n := newNode(t)
-	n.makeTopic(t, "a", 1)
+	n.addTopic(t, "a", 1)
 	for _, wanted := range []bool{false, true} {
 		request := kmsg.NewPtrDescribeConfigsRequest()
 		request.Version, request.IncludeDocumentation = 4, wanted

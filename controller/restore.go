@@ -102,7 +102,7 @@ func withStoredKeys(c *record.UserScramCredentialRecord,
 
 // describeWitnesses responds to the tagged field of remote.WriteWitnesses.
 func (v View) describeWitnesses(request, response *kmsg.Tags) {
-	asked, present := remote.ReadWitnesses(request)
+	requested, present := remote.ReadWitnesses(request)
 	if !present {
 		return
 	}
@@ -120,7 +120,7 @@ func (v View) describeWitnesses(request, response *kmsg.Tags) {
 			add(dir)
 		}
 	}
-	for _, id := range asked {
+	for _, id := range requested {
 		if v.Image.TopicByID(kafka.TopicID(id)) != nil {
 			known = append(known, id)
 		}

@@ -97,17 +97,17 @@ func (s *Sessions) of(broker *image.Broker) *session {
 	return &s.brokers[at]
 }
 
-// Hears records the arrival of a heartbeat. The session does not expire until the caller calls
-// Answers, because the heartbeat may be queued behind other requests.
-func (s *Sessions) Hears(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
+// OnHeartbeat records the arrival of a heartbeat. The session does not expire until the caller calls
+// OnResponse, because the heartbeat may be queued behind other requests.
+func (s *Sessions) OnHeartbeat(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
 	if b := s.find(q); b != nil {
 		b.lastContact, b.silent = now, false
 		b.inFlight++
 	}
 }
 
-// Answers records the response to a heartbeat that was passed to Hears.
-func (s *Sessions) Answers(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
+// OnResponse records the response to a heartbeat that was passed to OnHeartbeat.
+func (s *Sessions) OnResponse(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
 	if b := s.find(q); b != nil && b.inFlight > 0 {
 		b.lastContact = now
 		b.inFlight--
@@ -125,9 +125,9 @@ func (s *Sessions) find(q *kmsg.BrokerHeartbeatRequest) *session {
 	return nil
 }
 
-// Excuse extends all sessions by the time for which the controller was busy, because it may have
+// ExtendTimeouts extends all sessions by the time for which the controller was busy, because it may have
 // missed heartbeats meanwhile.
-func (s *Sessions) Excuse(busy time.Duration) {
+func (s *Sessions) ExtendTimeouts(busy time.Duration) {
 	for i := range s.brokers {
 		s.brokers[i].lastContact = s.brokers[i].lastContact.Plus(busy)
 	}

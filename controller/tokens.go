@@ -36,11 +36,11 @@ const (
 func CreateToken(v View, caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) (
 	[]record.Record, *kmsg.CreateDelegationTokenResponse) {
 	token, code := v.newToken(caller, request)
-	records, full := v.makeRoomForToken(caller.Principal.String())
+	records, full := v.pruneTokensAtLimit(caller.Principal.String())
 	if code == kafka.None && full {
 		code = kafka.ErrPolicyViolation
 	}
-	response := RefuseTokens(caller, request, code).(*kmsg.CreateDelegationTokenResponse)
+	response := RejectTokens(caller, request, code).(*kmsg.CreateDelegationTokenResponse)
 	if code != kafka.None {
 		return nil, response
 	}
@@ -97,8 +97,8 @@ func (v View) removeTokensOf(principals map[string]bool) (removals []record.Reco
 	return removals
 }
 
-// makeRoomForToken is like pruneTokens, but scans the tokens only at a limit.
-func (v View) makeRoomForToken(requester string) (removals []record.Record, full bool) {
+// pruneTokensAtLimit is like pruneTokens, but scans the tokens only at a limit.
+func (v View) pruneTokensAtLimit(requester string) (removals []record.Record, full bool) {
 	if v.Image.Usage().Tokens < tokensMax && v.Image.TokenCount(requester) < tokensPerRequesterMax {
 		return nil, false
 	}
@@ -186,7 +186,7 @@ func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationToke
 func DescribeTokens(v View, caller *kafka.Caller,
 	request *kmsg.DescribeDelegationTokenRequest) kmsg.Response {
 	if v.tokenSecret() == "" {
-		return RefuseTokens(caller, request, kafka.ErrDelegationTokenAuthDisabled)
+		return RejectTokens(caller, request, kafka.ErrDelegationTokenAuthDisabled)
 	}
 	response := request.ResponseKind().(*kmsg.DescribeDelegationTokenResponse)
 	seesToken := v.Allows(caller, acl.Describe, acl.DelegationToken)
@@ -225,8 +225,8 @@ func (v View) describeToken(
 	return d
 }
 
-// RefuseTokens returns an error response for any of the four delegation token APIs.
-func RefuseTokens(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+// RejectTokens returns an error response for any of the four delegation token APIs.
+func RejectTokens(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.CreateDelegationTokenResponse:

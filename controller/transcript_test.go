@@ -218,7 +218,7 @@ func (n *node) autoCreateTopics(names []string, allowed bool) ([]record.Record,
 		return nil, creation.Codes
 	}
 	records, response := controller.CreateTopics(n.view, client(), creation.Request)
-	creation.Answered(response)
+	creation.OnResponse(response)
 	return records, creation.Codes
 }
 

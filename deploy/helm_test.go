@@ -143,7 +143,7 @@ func TestPodIsNotReadyUntilItHasCaughtUp(t *testing.T) {
 	c.awaitReady()
 }
 
-func TestSecureClusterAnswersEveryQuery(t *testing.T) {
+func TestSecureClusterServesEveryQuery(t *testing.T) {
 	needTools(t)
 	r := render(t, "-f", "testdata/secure.yaml")
 	r.addCertificates(t)

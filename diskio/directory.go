@@ -58,8 +58,8 @@ type Options struct {
 	OpenFiles *atomic.Int64
 	// ShortReads emulates the non-blocking reads of Linux 5.9 and 5.10, for tests; see short.go.
 	ShortReads bool
-	// Tell, if set, is called on any thread when the disk becomes full or is no longer full.
-	Tell func(Room)
+	// Notify, if set, is called on any thread when the disk becomes full or is no longer full.
+	Notify func(Space)
 	// NoDescriptors, if set, is called on any thread for each call that fails for lack of a
 	// descriptor.
 	NoDescriptors func(error)
@@ -171,8 +171,8 @@ func missingPaths(dir string) (paths []string) {
 	return paths
 }
 
-// Room returns the file system's space usage and reports whether it is known.
-func (d *Directory) Room() (Room, bool) { return d.reserve.usage() }
+// Space returns the file system's space usage and reports whether it is known.
+func (d *Directory) Space() (Space, bool) { return d.reserve.usage() }
 
 // mkdirAllDurable is os.MkdirAll with a sync of each new directory's parent.
 func mkdirAllDurable(path string) error {

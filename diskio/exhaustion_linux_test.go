@@ -97,12 +97,12 @@ func TestExhaustionContract(t *testing.T) {
 	var reports []string
 	var noDescriptors int
 	options := Options{NoReserve: true, NoDescriptors: func(error) { noDescriptors++ },
-		Tell: func(r Room) { reports = append(reports, r.String()) }}
+		Notify: func(r Space) { reports = append(reports, r.String()) }}
 	onDiskWith(t, filepath.Join(mount, "data"), options, func(tk *task.Task, d *Disk) {
 		d.directory.reserve.check()
 		envtest.Exhaustion(t, otherProgram{t, mount, d.directory})(tk, &env.World{Disk: d})
-		r, _ := d.directory.Room()
-		if r.AsideInodes != 10 || r.Aside != r.reserveBytes() || r.TotalInodes != 320 {
+		r, _ := d.directory.Space()
+		if r.ReserveInodes != 10 || r.Reserve != r.reserveBytes() || r.TotalInodes != 320 {
 			t.Errorf("afterwards: %#v", r)
 		}
 		if counted := d.directory.Descriptors().Exhaustions; counted < 3 || noDescriptors < 3 {

@@ -89,10 +89,10 @@ func (r *inodeReserve) remove() bool {
 
 // reserveInodes returns the target size of the inode reserve. It is 0 if the file system has no
 // inode limit, like Btrfs.
-func (r Room) reserveInodes() int64 { return min(r.TotalInodes/inodesDivisor, reserveInodesMax) }
+func (r Space) reserveInodes() int64 { return min(r.TotalInodes/inodesDivisor, reserveInodesMax) }
 
 // checkInodes refills the inode reserve and decides whether the disk is out of inodes.
-func (s *spaceReserve) checkInodes(r Room) {
+func (s *spaceReserve) checkInodes(r Space) {
 	if r.TotalInodes > 0 {
 		uncounted := r.FreeInodes == 0 && s.inodes.grow() && s.inodes.remove()
 		s.inodes.uncounted.Store(uncounted)

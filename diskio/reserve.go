@@ -41,21 +41,21 @@ const (
 	releaseGrace = time.Second
 )
 
-// Room describes the space usage of a log directory's file system.
-type Room struct {
+// Space describes the space usage of a log directory's file system.
+type Space struct {
 	// Free is the number of bytes available to this process, excluding the reserve. Total is the size
 	// of the file system.
 	Free, Total int64
 	// Reserved is the part of Total that the file system keeps for privileged users.
 	Reserved int64
-	// Aside is the current size of the reserve in bytes. It is 0 after the reserve file was deleted to
+	// Reserve is the current size of the reserve in bytes. It is 0 after the reserve file was deleted to
 	// free space.
-	Aside int64
+	Reserve int64
 	// Full is set while new records are rejected for lack of bytes or inodes.
 	Full bool
-	// FreeInodes, TotalInodes and AsideInodes are the corresponding inode counts. TotalInodes is 0 if
+	// FreeInodes, TotalInodes and ReserveInodes are the corresponding inode counts. TotalInodes is 0 if
 	// the file system has no limit, or reports no plausible counts.
-	FreeInodes, TotalInodes, AsideInodes int64
+	FreeInodes, TotalInodes, ReserveInodes int64
 	// OutOfInodes is set while an inode shortage causes Full.
 	OutOfInodes bool
 }
@@ -63,7 +63,7 @@ type Room struct {
 // spaceReserve holds bytes and inodes for the operations that must succeed on a full disk.
 type spaceReserve struct {
 	root     int
-	onChange func(Room)
+	onChange func(Space)
 	// full is set while the disk is short of bytes.
 	full   atomic.Bool
 	inodes inodeReserve
@@ -80,7 +80,7 @@ type spaceReserve struct {
 // startReserve returns the directory's reserve. Unless Options.NoReserve is set, it starts the
 // goroutine that allocates and monitors it.
 func startReserve(root int, options Options) *spaceReserve {
-	a := findReserve(root, options.Tell)
+	a := findReserve(root, options.Notify)
 	if !options.NoReserve {
 		a.running.Go(a.monitor) // exits on close
 	}
@@ -88,7 +88,7 @@ func startReserve(root int, options Options) *spaceReserve {
 }
 
 // findReserve returns the reserve as an earlier process left it.
-func findReserve(root int, onChange func(Room)) *spaceReserve {
+func findReserve(root int, onChange func(Space)) *spaceReserve {
 	a := &spaceReserve{root: root, onChange: onChange, stop: make(chan struct{})}
 	a.inodes.find(root)
 	var stat unix.Stat_t
@@ -130,35 +130,35 @@ func (s *spaceReserve) check() time.Duration {
 
 // usage returns the file system's usage and reports whether its size is known. Unknown figures are
 // 0. They need no reserve, and so end any shortage.
-func (s *spaceReserve) usage() (Room, bool) {
+func (s *spaceReserve) usage() (Space, bool) {
 	u := volume.Of(s.root)
-	r := Room{Free: u.Free, Total: u.Total, Reserved: u.Reserved}
+	r := Space{Free: u.Free, Total: u.Total, Reserved: u.Reserved}
 	if u.FreeInodes > 0 || !s.inodes.uncounted.Load() {
 		r.FreeInodes, r.TotalInodes = u.FreeInodes, u.TotalInodes
 	}
-	r.AsideInodes, r.OutOfInodes = s.inodes.held.Load(), s.inodes.out.Load()
+	r.ReserveInodes, r.OutOfInodes = s.inodes.held.Load(), s.inodes.out.Load()
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	r.Aside, r.Full = s.held, s.full.Load() || r.OutOfInodes
+	r.Reserve, r.Full = s.held, s.full.Load() || r.OutOfInodes
 	return r, r.Total > 0
 }
 
 // reserveBytes returns the target size of the reserve for this disk.
-func (r Room) reserveBytes() int64 {
+func (r Space) reserveBytes() int64 {
 	return min(r.Total/reserveDivisor, reserveBytesMax) &^ (env.BlockSize - 1)
 }
 
 // checkBytes reallocates the reserve if there is enough space, and updates s.full. The disk becomes
 // full when the free space falls below the reserve's size, and recovers at twice that size.
-func (s *spaceReserve) checkBytes(r Room) {
+func (s *spaceReserve) checkBytes(r Space) {
 	wanted := r.reserveBytes()
-	if r.Aside < wanted/2 && r.Free >= 2*wanted && s.allocateFile(wanted) == nil {
-		r.Aside, r.Free = wanted, r.Free-wanted
+	if r.Reserve < wanted/2 && r.Free >= 2*wanted && s.allocateFile(wanted) == nil {
+		r.Reserve, r.Free = wanted, r.Free-wanted
 	}
 	switch {
 	case r.Free < wanted:
 		s.setFull(true)
-	case r.Free >= 2*wanted && r.Aside >= wanted/2:
+	case r.Free >= 2*wanted && r.Reserve >= wanted/2:
 		s.setFull(false)
 	}
 }
@@ -265,16 +265,16 @@ func (s *spaceReserve) retryIfFull(call func() error) error {
 }
 
 // String returns a log message that describes the disk's state.
-func (r Room) String() string {
+func (r Space) String() string {
 	const mib = 1 << 20
 	if r.OutOfInodes {
 		return fmt.Sprintf("the disk is out of inodes: %d of %d free and %d reserved, with %d MiB "+
 			"free; new records are rejected until files are deleted",
-			r.FreeInodes, r.TotalInodes, r.AsideInodes, r.Free/mib)
+			r.FreeInodes, r.TotalInodes, r.ReserveInodes, r.Free/mib)
 	}
 	if r.Full {
 		return fmt.Sprintf("the disk is full: %d MiB free and %d MiB reserved; new records are "+
-			"rejected until space is freed", r.Free/mib, r.Aside/mib)
+			"rejected until space is freed", r.Free/mib, r.Reserve/mib)
 	}
 	return fmt.Sprintf("the disk is no longer full: %d MiB free", r.Free/mib)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // allocatedReserve returns an allocated reserve without a monitor goroutine.
-func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReserve {
+func allocatedReserve(t *testing.T, dir string, onChange func(Space)) *spaceReserve {
 	t.Helper()
 	root, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	suite.NoError(t, err)
@@ -23,7 +23,7 @@ func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReser
 		t.Skip("the disk of the temporary directory is nearly full, or does not say")
 	}
 	a.check()
-	if r, _ := a.usage(); r.Aside != r.reserveBytes() || r.Full {
+	if r, _ := a.usage(); r.Reserve != r.reserveBytes() || r.Full {
 		t.Fatalf("after a look: %+v", r)
 	}
 	return a
@@ -33,8 +33,8 @@ func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReser
 // fakes ENOSPC: the real disk has enough space throughout.
 func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	dir := t.TempDir()
-	var reports []Room
-	a := allocatedReserve(t, dir, func(r Room) { reports = append(reports, r) })
+	var reports []Space
+	a := allocatedReserve(t, dir, func(r Space) { reports = append(reports, r) })
 	file := filepath.Join(dir, reserveName)
 	var stat unix.Stat_t
 	suite.NoError(t, unix.Stat(file, &stat))
@@ -52,7 +52,7 @@ func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	if err != nil || calls != 2 {
 		t.Errorf("after %d calls: %v", calls, err)
 	}
-	if len(reports) != 1 || !reports[0].Full || reports[0].Aside != 0 || !a.full.Load() {
+	if len(reports) != 1 || !reports[0].Full || reports[0].Reserve != 0 || !a.full.Load() {
 		t.Errorf("told of %+v", reports)
 	}
 	a.check()
@@ -69,13 +69,13 @@ func TestReserveIsReleasedAndReallocated(t *testing.T) {
 func TestFullHysteresis(t *testing.T) {
 	a := allocatedReserve(t, t.TempDir(), nil)
 	const total = 6400 << 20
-	wanted := Room{Total: total}.reserveBytes()
+	wanted := Space{Total: total}.reserveBytes()
 	for i, c := range []struct {
 		free int64
 		full bool
 	}{{total / 2, false}, {wanted, false}, {wanted - 1, true}, {2*wanted - 1, true},
 		{2 * wanted, false}, {wanted, false}, {0, true}} {
-		a.checkBytes(Room{Free: c.free, Total: total, Aside: wanted, Full: a.full.Load()})
+		a.checkBytes(Space{Free: c.free, Total: total, Reserve: wanted, Full: a.full.Load()})
 		if a.full.Load() != c.full {
 			t.Errorf("%d: with %d bytes left, full is %v", i, c.free, !c.full)
 		}
@@ -86,7 +86,7 @@ func TestFullHysteresis(t *testing.T) {
 func TestNoFreeInodesIsCheckedByCreatingAFile(t *testing.T) {
 	a := allocatedReserve(t, t.TempDir(), nil)
 	held := a.inodes.held.Load()
-	a.checkInodes(Room{Free: 1 << 40, Total: 1 << 40, TotalInodes: 1 << 20})
+	a.checkInodes(Space{Free: 1 << 40, Total: 1 << 40, TotalInodes: 1 << 20})
 	if a.inodes.out.Load() || a.inodes.held.Load() != held {
 		t.Errorf("out of inodes: %v, with %d reserved", a.inodes.out.Load(), a.inodes.held.Load())
 	}

@@ -114,7 +114,7 @@ func (f *File) endTracking() {
 
 // add starts watching a file, and reports whether it could.
 func (t *tracker) add(f *File) bool {
-	if !t.makeRoom() {
+	if !t.prepareWatch() {
 		return false
 	}
 	// These calls may hang with the file system, so they must not hold the mutex.
@@ -133,8 +133,8 @@ func (t *tracker) add(f *File) bool {
 	return err == nil
 }
 
-// makeRoom prepares the inotify instance for another watch, and reports whether it could.
-func (t *tracker) makeRoom() bool {
+// prepareWatch prepares the inotify instance for another watch, and reports whether it could.
+func (t *tracker) prepareWatch() bool {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	if t.files == nil {

@@ -10,7 +10,7 @@ import (
 	"odradek/core/env"
 )
 
-// Reasons for rejecting a connection, as passed to Config.Refused.
+// Reasons for rejecting a connection, as passed to Config.Rejected.
 var (
 	// ErrNodeFull means that Config.ConnectionsMax is reached or the process is out of descriptors.
 	ErrNodeFull = errors.New("the open file limit allows no more connections")
@@ -20,8 +20,8 @@ var (
 	errListenerFull  = fmt.Errorf("%w for a listener", ErrTooMany)
 )
 
-// refusedReportInterval rate-limits Config.Refused per reason, since rejected clients retry.
-const refusedReportInterval = time.Minute
+// rejectedReportInterval rate-limits Config.Rejected per reason, since rejected clients retry.
+const rejectedReportInterval = time.Minute
 
 // OverrideConnectionLimits implements env.ConnectionOverrider.
 func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
@@ -89,17 +89,17 @@ func (all *listeners) admit(listener string, host netip.Addr) error {
 	return nil
 }
 
-// reportRefused calls Config.Refused, subject to refusedReportInterval.
-func (n *Node) reportRefused(reason error) {
-	if n.refused != nil && n.listeners.mayReport(reason, time.Now()) {
-		n.refused(reason)
+// reportRejected calls Config.Rejected, subject to rejectedReportInterval.
+func (n *Node) reportRejected(reason error) {
+	if n.rejected != nil && n.listeners.mayReport(reason, time.Now()) {
+		n.rejected(reason)
 	}
 }
 
 func (all *listeners) mayReport(reason error, now time.Time) bool {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
-	if last, reported := all.reportedAt[reason]; reported && now.Sub(last) < refusedReportInterval {
+	if last, reported := all.reportedAt[reason]; reported && now.Sub(last) < rejectedReportInterval {
 		return false
 	}
 	if all.reportedAt == nil {

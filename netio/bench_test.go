@@ -73,12 +73,12 @@ type pair struct {
 	ready chan struct{}
 }
 
-func newPair(t testing.TB, connections int, door env.Door) *pair {
+func newPair(t testing.TB, connections int, handler env.ConnHandler) *pair {
 	p := newLoad()
 	address := make(chan env.Address, 1)
 	p.node = startNode(t, 2, func(w *env.World) {
 		if w.Shards.Self() == 0 {
-			p.serve(t, w, door, address)
+			p.serve(t, w, handler, address)
 			return
 		}
 		p.dial(t, w, connections, address)
@@ -115,8 +115,8 @@ func newLoad() *pair {
 	}
 }
 
-func (p *pair) serve(t testing.TB, w *env.World, door env.Door, address chan env.Address) {
-	l, err := w.Network.Listen("127.0.0.1:0", highLimits(), door)
+func (p *pair) serve(t testing.TB, w *env.World, handler env.ConnHandler, address chan env.Address) {
+	l, err := w.Network.Listen("127.0.0.1:0", highLimits(), handler)
 	if err != nil {
 		t.Errorf("listen: %v", err)
 	}
@@ -174,7 +174,7 @@ func BenchmarkEcho(b *testing.B) {
 
 // sink responds to every frame with one byte.
 type sink struct {
-	funcDoor
+	funcHandler
 	chunks [1]env.Chunk
 }
 

@@ -24,14 +24,14 @@ const (
 	connOpen connState = iota
 	// connEnding means that the peer has sent EOF. The responses queued in this turn are still sent.
 	connEnding
-	// connEnded means that the socket is closed. Door.Closed has been called or is pending.
+	// connEnded means that the socket is closed. ConnHandler.Closed has been called or is pending.
 	connEnded
 )
 
 // conn is a connection of a shard. It holds buffers only while bytes are in flight.
 type conn struct {
 	shard   *Shard
-	door    env.Door
+	handler env.ConnHandler
 	options *env.Options
 	// listener accepted the connection. It is nil for a dialled connection.
 	listener *listener
@@ -43,7 +43,7 @@ type conn struct {
 	// watched are the events currently requested from the poller.
 	watched uint32
 	state   connState
-	// cause is the error for Door.Closed.
+	// cause is the error for ConnHandler.Closed.
 	cause error
 	// closeAfterSend is set by CloseAfterSend. From then on, no more frames are delivered and no more
 	// data is queued for sending.
@@ -107,7 +107,7 @@ func (c *conn) watch(reading bool) {
 // isReading reports whether read events are requested.
 func (c *conn) isReading() bool { return c.watched&eventRead != 0 }
 
-// Close closes the connection immediately. Door.Closed is called at the end of the turn.
+// Close closes the connection immediately. ConnHandler.Closed is called at the end of the turn.
 func (c *conn) Close() { c.end(env.ErrClosed) }
 
 // CloseAfterSend closes the connection after all queued data has been sent.
@@ -116,7 +116,7 @@ func (c *conn) CloseAfterSend() {
 	c.markDirty()
 }
 
-// end closes the socket, frees the buffers and schedules Door.Closed. Later calls do nothing.
+// end closes the socket, frees the buffers and schedules ConnHandler.Closed. Later calls do nothing.
 func (c *conn) end(cause error) {
 	if c.state == connEnded {
 		return
@@ -138,7 +138,7 @@ func (c *conn) end(cause error) {
 	s.ended = append(s.ended, c)
 }
 
-// notifyClosed removes the connection from its shard and calls Door.Closed.
+// notifyClosed removes the connection from its shard and calls ConnHandler.Closed.
 func (c *conn) notifyClosed() {
 	s := c.shard
 	moved := s.conns[len(s.conns)-1]
@@ -149,7 +149,7 @@ func (c *conn) notifyClosed() {
 	if c.listener != nil {
 		c.listener.uncount(c.remote)
 	}
-	c.door.Closed(c, c.cause)
+	c.handler.Closed(c, c.cause)
 }
 
 // InTransit implements env.TransferConn.

@@ -21,13 +21,13 @@ const attemptDelay = 150 * time.Millisecond
 // on another goroutine. It can fail with ErrRefused, ErrTimedOut (including when the deadline
 // passes), ErrReset or ErrHandshake.
 func (s *Shard) Dial(
-	t *task.Task, to env.Address, options env.Options, door env.Door, deadline kafka.Instant,
+	t *task.Task, to env.Address, options env.Options, handler env.ConnHandler, deadline kafka.Instant,
 ) (env.Conn, error) {
 	winner, err := s.connect(t, to, &options, deadline)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s: %w", to, err)
 	}
-	c := &conn{shard: s, door: door, options: &options, remote: winner.at, fd: winner.fd,
+	c := &conn{shard: s, handler: handler, options: &options, remote: winner.at, fd: winner.fd,
 		local: localAddress(winner.fd)}
 	if options.TLS != "" {
 		if err := s.dialTLS(t, c, to, deadline); err != nil {

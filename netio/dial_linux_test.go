@@ -24,12 +24,12 @@ func TestDialToUnresponsiveListener(t *testing.T) {
 	runOnNode(t, func(tk *task.Task, w *env.World) {
 		before := sockets(t)
 		deadline := tk.Now().Plus(20 * time.Millisecond)
-		_, err := w.Network.Dial(tk, address, highLimits(), new(funcDoor), deadline)
+		_, err := w.Network.Dial(tk, address, highLimits(), new(funcHandler), deadline)
 		if !errors.Is(err, env.ErrTimedOut) {
 			t.Errorf("dial returned %v", err)
 		}
 		h := tk.Loop().Spawn("cancelled", func(tk *task.Task) {
-			_, err := w.Network.Dial(tk, address, highLimits(), new(funcDoor), kafka.Never)
+			_, err := w.Network.Dial(tk, address, highLimits(), new(funcHandler), kafka.Never)
 			t.Errorf("a cancelled dial returned %v", err)
 		})
 		tk.Yield()

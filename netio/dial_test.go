@@ -53,12 +53,12 @@ func TestDialHostNamesAndBothFamilies(t *testing.T) {
 		_, port, _ := net.SplitHostPort(l.Addr().String())
 		runOnNode(t, func(tk *task.Task, w *env.World) {
 			var got task.Future[string]
-			door := &funcDoor{received: func(_ env.Conn, f *env.Frame) {
+			handler := &funcHandler{received: func(_ env.Conn, f *env.Frame) {
 				got.Resolve(string(f.Payload), nil)
 				f.Release()
 			}}
 			to := env.Address(net.JoinHostPort(host, port))
-			if _, err := w.Network.Dial(tk, to, highLimits(), door, kafka.Never); err != nil {
+			if _, err := w.Network.Dial(tk, to, highLimits(), handler, kafka.Never); err != nil {
 				t.Errorf("dial %s: %v", to, err)
 				return
 			}
@@ -79,7 +79,7 @@ func TestDialErrors(t *testing.T) {
 	_ = l.Close()
 	runOnNode(t, func(tk *task.Task, w *env.World) {
 		// The resolver rejects this name without sending a query.
-		_, err := w.Network.Dial(tk, "no..host:1", highLimits(), new(funcDoor), kafka.Never)
+		_, err := w.Network.Dial(tk, "no..host:1", highLimits(), new(funcHandler), kafka.Never)
 		if err == nil {
 			t.Error("a host that is not there was dialled")
 		}
@@ -87,12 +87,12 @@ func TestDialErrors(t *testing.T) {
 		for to, want := range map[string]error{
 			closed: env.ErrRefused, "nonsense": nil, "127.0.0.1:99999": nil,
 		} {
-			_, err := w.Network.Dial(tk, env.Address(to), highLimits(), new(funcDoor), kafka.Never)
+			_, err := w.Network.Dial(tk, env.Address(to), highLimits(), new(funcHandler), kafka.Never)
 			if err == nil || want != nil && !errors.Is(err, want) {
 				t.Errorf("dial %s: %v, want %v", to, err, want)
 			}
 		}
-		_, err = w.Network.Dial(tk, env.Address(closed), highLimits(), new(funcDoor), tk.Now())
+		_, err = w.Network.Dial(tk, env.Address(closed), highLimits(), new(funcHandler), tk.Now())
 		if !errors.Is(err, env.ErrTimedOut) && !errors.Is(err, env.ErrRefused) {
 			t.Errorf("a dial past its deadline: %v", err)
 		}

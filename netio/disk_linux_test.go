@@ -35,7 +35,7 @@ func TestSlowReaderOfColdFile(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{opened: func(c env.Conn) {
+			l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{opened: func(c env.Conn) {
 				c.Send([]env.Chunk{{File: f, Length: size}})
 				_ = f.Close() // the queued range keeps it open
 			}})

@@ -62,7 +62,7 @@ func TestOpenDiskErrorStopsNode(t *testing.T) {
 // appender is a minimal durable server. It copies requests to a staging buffer, commits them in
 // groups with WriteThrough, and then responds.
 type appender struct {
-	funcDoor
+	funcHandler
 	file     env.File
 	staging  []byte
 	spare    []byte
@@ -166,7 +166,7 @@ func TestColdRangesArePrefetchedBeforeSending(t *testing.T) {
 			t.Error(err)
 		}
 		cold.File = f.(*diskio.File)
-		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{opened: func(c env.Conn) {
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{opened: func(c env.Conn) {
 			c.Send([]env.Chunk{{File: cold, Length: size}})
 			w.Loop.Spawn("pause", func(tk *task.Task) {
 				for left := int64(0); left != c.Unsent(); { // until the socket is full

@@ -2,7 +2,7 @@
 // reads sockets, splits the streams into frames, runs a task.Loop and sends the responses.
 //
 // In one turn a shard polls for events, delivers each complete frame to the connection's handler
-// (an env.Door), runs the tasks, wakes the shards it has sent messages to, and flushes each
+// (an env.ConnHandler), runs the tasks, wakes the shards it has sent messages to, and flushes each
 // connection once. Each of these phases has a time limit, beyond which connections take turns
 // (rotation.go). An idle shard sleeps until its next deadline and uses no CPU.
 //
@@ -54,7 +54,7 @@
 // # Invariants
 //
 //   - A connection's frames are delivered in stream order.
-//   - Door.Closed is called exactly once, and is the last call for a connection.
+//   - ConnHandler.Closed is called exactly once, and is the last call for a connection.
 //   - UnsentBytesMax and BufferedBytesMax are exceeded by at most one read.
 //   - A buffer belongs to exactly one frame, send queue entry or connection.
 //

@@ -107,5 +107,5 @@ func (l *listener) admitOrEvict(peer netip.AddrPort) error {
 // reject closes a connection that was not admitted. Its client thus fails fast instead of waiting.
 func (l *listener) reject(fd socket, limitErr error) {
 	closeSocket(fd)
-	l.shard.node.reportRefused(limitErr)
+	l.shard.node.reportRejected(limitErr)
 }

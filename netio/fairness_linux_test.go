@@ -177,7 +177,7 @@ func TestUnreadResponsesAreBounded(t *testing.T) {
 	}
 }
 
-func TestJobsOfOneClassLeaveRoomForOthers(t *testing.T) {
+func TestJobsOfOneClassLeaveWorkersForOthers(t *testing.T) {
 	s := newMeteredShard(t)
 	defer s.loop.Close()
 	var started atomic.Int32

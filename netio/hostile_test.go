@@ -96,8 +96,8 @@ func TestLengthPrefixDoesNotPreallocate(t *testing.T) {
 
 func TestTruncatedFrameIsNotDelivered(t *testing.T) {
 	causes := make(chan error, 10)
-	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
-		return &funcDoor{
+	address := listening(t, 1, highLimits(), func(*env.World) env.ConnHandler {
+		return &funcHandler{
 			received: func(_ env.Conn, f *env.Frame) { t.Errorf("a frame: %q", f.Payload) },
 			closed:   func(_ env.Conn, cause error) { causes <- cause },
 		}
@@ -119,8 +119,8 @@ func TestClientThatNeverReads(t *testing.T) {
 	const copiedBytesMax = 1 << 20
 	response := framed(make([]byte, 256<<10))
 	unsent := make(chan int64, 100000)
-	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
-		return &funcDoor{received: func(c env.Conn, f *env.Frame) {
+	address := listening(t, 1, highLimits(), func(*env.World) env.ConnHandler {
+		return &funcHandler{received: func(c env.Conn, f *env.Frame) {
 			if len(f.Payload) == 1 {
 				c.Send([]env.Chunk{{Bytes: response}})
 				unsent <- c.Unsent()
@@ -152,7 +152,7 @@ func TestConnectionLimits(t *testing.T) {
 		t.Run(c.why.Error(), func(t *testing.T) {
 			addresses, refused := make(chan env.Address, 1), make(chan error, 10)
 			startNodeWith(t, netio.Config{Shards: 1, ConnectionsMax: c.ofNode,
-				Refused: func(reason error) { refused <- reason },
+				Rejected: func(reason error) { refused <- reason },
 				Boot: func(w *env.World) {
 					w.Network.LimitConnections(env.ConnectionLimits{Max: c.allowed, PerHostMax: c.ofHost})
 					l, err := w.Network.Listen("127.0.0.1:0", highLimits(), new(echo))
@@ -221,8 +221,8 @@ func TestConnectionsUseSpareDescriptors(t *testing.T) {
 // must still receive the whole response.
 func TestResetDoesNotOvertakeLastResponse(t *testing.T) {
 	response := framed(make([]byte, 1<<20))
-	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
-		return &funcDoor{received: func(c env.Conn, f *env.Frame) {
+	address := listening(t, 1, highLimits(), func(*env.World) env.ConnHandler {
+		return &funcHandler{received: func(c env.Conn, f *env.Frame) {
 			c.Send([]env.Chunk{{Bytes: response}})
 			c.CloseAfterSend()
 			f.Release()
@@ -256,8 +256,8 @@ func TestHalfClosedClientReceivesResponses(t *testing.T) {
 func TestResetClosesPausedConnection(t *testing.T) {
 	causes := make(chan error, 1)
 	opened := make(chan bool, 1)
-	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
-		return &funcDoor{
+	address := listening(t, 1, highLimits(), func(*env.World) env.ConnHandler {
+		return &funcHandler{
 			opened: func(c env.Conn) { c.Pause(true); opened <- true },
 			closed: func(_ env.Conn, cause error) { causes <- cause },
 		}

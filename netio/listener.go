@@ -40,7 +40,7 @@ type listeners struct {
 	fromHost map[netip.Addr]int
 	// atListener is the number of connections per env.Options.Listener.
 	atListener map[string]int
-	// reportedAt is the time of the last Config.Refused call for each reason.
+	// reportedAt is the time of the last Config.Rejected call for each reason.
 	reportedAt map[error]time.Time
 }
 
@@ -87,7 +87,7 @@ type listener struct {
 	shard   *Shard
 	group   *group
 	options *env.Options
-	door    env.Door
+	handler env.ConnHandler
 	// count is the number of connections assigned to this shard, for load balancing.
 	count atomic.Int32
 	// token is the poller registration. It is valid while this shard is the acceptor and watches the
@@ -103,12 +103,12 @@ type listener struct {
 // Listen opens a listening socket. If another shard has already called Listen with the same
 // address, even one with port 0, the two share that shard's socket. Listen may block to resolve a
 // host name, so call it during startup.
-func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.Listener, error) {
+func (s *Shard) Listen(at env.Address, options env.Options, handler env.ConnHandler) (env.Listener, error) {
 	host, port, err := splitAddress(at)
 	if err != nil {
 		return nil, err
 	}
-	l := &listener{shard: s, options: &options, door: door}
+	l := &listener{shard: s, options: &options, handler: handler}
 	if options.TLS != "" {
 		if s.node.tls == nil {
 			return nil, fmt.Errorf("listen on %s: %w", at, errNoTLS)
@@ -274,7 +274,7 @@ func (l *listener) assign(fd socket, peer netip.AddrPort) {
 // serve sets up a connection on this listener's shard.
 func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	c := &conn{
-		shard: l.shard, door: l.door, options: l.options, listener: l,
+		shard: l.shard, handler: l.handler, options: l.options, listener: l,
 		local: l.group.address, remote: peer, fd: fd,
 	}
 	if l.group.wildcard {
@@ -288,18 +288,18 @@ func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	}
 }
 
-// open registers a connection and calls Door.Opened.
+// open registers a connection and calls ConnHandler.Opened.
 func (l *listener) open(c *conn) {
 	if l.closed || l.shard.closing || l.shard.open(c) != nil {
-		l.refuse(c.fd, c.remote)
+		l.closeUnopened(c.fd, c.remote)
 		return
 	}
 	c.limitFrames()
-	l.door.Opened(c)
+	l.handler.Opened(c)
 }
 
-// refuse closes a connection before Door.Opened has been called.
-func (l *listener) refuse(fd socket, peer netip.AddrPort) {
+// closeUnopened closes a connection before ConnHandler.Opened has been called.
+func (l *listener) closeUnopened(fd socket, peer netip.AddrPort) {
 	l.uncount(peer)
 	closeSocket(fd)
 }

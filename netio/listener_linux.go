@@ -95,8 +95,8 @@ func (l *listener) ready(uint32) {
 		case errors.Is(err, unix.EAGAIN):
 			return
 		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
-			l.shard.node.reportRefused(ErrNodeFull)
-			if !l.refuseOne() {
+			l.shard.node.reportRejected(ErrNodeFull)
+			if !l.rejectOne() {
 				l.backOff()
 				return
 			}
@@ -108,8 +108,8 @@ func (l *listener) ready(uint32) {
 	}
 }
 
-// refuseOne uses the spare descriptor to accept and close one queued connection.
-func (l *listener) refuseOne() bool {
+// rejectOne uses the spare descriptor to accept and close one queued connection.
+func (l *listener) rejectOne() bool {
 	g := l.group
 	if g.spare < 0 {
 		return false

@@ -122,7 +122,7 @@ func (s *Shard) startMemoryTimer() {
 //
 // It closes enough connections to bring usage down to half of the limit. The loop adds up the
 // memory that they hold instead of rereading bufferedBytes, because delivered frames are released
-// only later, after Door.Closed.
+// only later, after ConnHandler.Closed.
 func (s *Shard) onMemoryTimeout() {
 	s.memoryTimerSet = false
 	if len(s.waitingForMemory) == 0 || s.closing {

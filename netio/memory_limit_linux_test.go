@@ -12,35 +12,35 @@ import (
 	"odradek/core/env"
 )
 
-// holdingDoor never releases a frame.
-type holdingDoor struct {
+// holdingHandler never releases a frame.
+type holdingHandler struct {
 	frames []*env.Frame
 	causes []error
 }
 
-func (d *holdingDoor) Opened(env.Conn)                       {}
-func (d *holdingDoor) Received(_ env.Conn, frame *env.Frame) { d.frames = append(d.frames, frame) }
-func (d *holdingDoor) Closed(_ env.Conn, cause error)        { d.causes = append(d.causes, cause) }
+func (d *holdingHandler) Opened(env.Conn)                       {}
+func (d *holdingHandler) Received(_ env.Conn, frame *env.Frame) { d.frames = append(d.frames, frame) }
+func (d *holdingHandler) Closed(_ env.Conn, cause error)        { d.causes = append(d.causes, cause) }
 
 // connected opens a connection of the shard and returns the peer's socket.
-func connected(t *testing.T, s *Shard, door env.Door, options *env.Options) (c *conn, peer int) {
+func connected(t *testing.T, s *Shard, handler env.ConnHandler, options *env.Options) (c *conn, peer int) {
 	t.Helper()
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Close(pair[1]) })
-	c = &conn{shard: s, door: door, options: options, fd: pair[0]}
+	c = &conn{shard: s, handler: handler, options: options, fd: pair[0]}
 	if err := s.open(c); err != nil {
 		t.Fatal(err)
 	}
 	return c, pair[1]
 }
 
-// limitedShard is a shard with a 1 KiB memory limit and a holdingDoor.
+// limitedShard is a shard with a 1 KiB memory limit and a holdingHandler.
 type limitedShard struct {
 	*Shard
-	holdingDoor
+	holdingHandler
 	t *testing.T
 }
 
@@ -57,7 +57,7 @@ func newLimitedShard(t *testing.T) *limitedShard {
 // admits.
 func (s *limitedShard) receive(sizes ...int) *conn {
 	options := &env.Options{FrameBytesMax: 1 << 20, BufferedBytesMax: 1 << 10}
-	c, peer := connected(s.t, s.Shard, &s.holdingDoor, options)
+	c, peer := connected(s.t, s.Shard, &s.holdingHandler, options)
 	s.t.Cleanup(func() { c.end(env.ErrClosed) })
 	for _, size := range sizes {
 		frame := binary.BigEndian.AppendUint32(nil, uint32(size))
@@ -82,7 +82,7 @@ func TestSmallRequestsPassAFullShard(t *testing.T) {
 	if follower.heldBytes() != 100 {
 		t.Fatalf("the follower holds %d bytes, want only its first request", follower.heldBytes())
 	}
-	s.holdingDoor.frames[1].Release()
+	s.holdingHandler.frames[1].Release()
 	s.resumeWaiting()
 	follower.readable(eventRead)
 	if follower.delivered != 101 || len(s.waitingForMemory) != 20 {
@@ -105,20 +105,20 @@ func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
 	holder := s.receive(2048)
 	s.receive(100, 100)
 	waiter := s.receive(600)
-	s.holdingDoor.frames[1].Release()
+	s.holdingHandler.frames[1].Release()
 	s.resumeWaiting()
 	if s.onMemoryTimeout(); holder.state == connEnded {
 		t.Fatal("closed although the queue has advanced")
 	}
 	s.receive(100)
-	s.holdingDoor.frames[2].Release()
+	s.holdingHandler.frames[2].Release()
 	s.resumeWaiting()
 	s.onMemoryTimeout()
 	s.notifyAllClosed()
 	if len(s.causes) != 1 || !errors.Is(s.causes[0], errMemoryEvicted) {
 		t.Fatalf("closed with %v", s.causes)
 	}
-	s.holdingDoor.frames[0].Release()
+	s.holdingHandler.frames[0].Release()
 	s.resumeWaiting()
 	if waiter.readable(eventRead); waiter.delivered != 600 {
 		t.Errorf("%d bytes delivered", waiter.delivered)

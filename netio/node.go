@@ -41,9 +41,9 @@ type Config struct {
 	// PooledBytesMax, if positive, limits the total size of the large free buffers that a shard keeps
 	// for reuse. It can only lower the built-in limit, largeBytesMax.
 	PooledBytesMax int64
-	// Refused, if set, receives the reason for a rejected connection: ErrNodeFull, ErrTooMany or
+	// Rejected, if set, receives the reason for a rejected connection: ErrNodeFull, ErrTooMany or
 	// ErrTooManyOfHost. It is called on any thread, at most once a minute per reason.
-	Refused func(reason error)
+	Rejected func(reason error)
 	// TLS is needed for connections with env.Options.TLS.
 	TLS TLS
 	// HandshakeFailed, if set, receives TLS handshake errors. It is called on any thread, at a limited
@@ -67,7 +67,7 @@ type Node struct {
 	shards    []*Shard
 	listeners listeners
 	resolver  resolver
-	refused   func(reason error)
+	rejected  func(reason error)
 	tls       TLS
 	failures  failures
 	running   sync.WaitGroup
@@ -98,7 +98,7 @@ func Start(c Config) (*Node, error) {
 		count: c.Shards, start: time.Now(), seed: newRandom(freshSeed()), openDisk: c.OpenDisk,
 	}
 	n.sharedThreads = c.SharedThreads
-	n.listeners.nodeMax, n.refused = c.ConnectionsMax, c.Refused
+	n.listeners.nodeMax, n.rejected = c.ConnectionsMax, c.Rejected
 	n.listeners.spare = c.SpareDescriptors
 	n.resolver.lookup, n.resolver.names = systemLookup, map[env.Address]*resolvedName{}
 	n.resolver.ctx, n.resolver.cancel = context.WithCancel(context.Background())
@@ -147,7 +147,7 @@ func (n *Node) Handshakes() (succeeded, failed int64) {
 	return n.handshakesSucceeded.Load(), n.handshakesFailed.Load()
 }
 
-// Stop shuts the node down. Each connection's Door.Closed receives ErrClosed, and the tasks are
+// Stop shuts the node down. Each connection's ConnHandler.Closed receives ErrClosed, and the tasks are
 // cancelled. Stop does not block; use Wait to wait for the shutdown.
 func (n *Node) Stop() { n.stopAll() }
 

@@ -22,20 +22,20 @@ func highLimits() env.Options {
 	return env.Options{FrameBytesMax: 16 << 20, UnsentBytesMax: 64 << 20}
 }
 
-// funcDoor is an env.Door made of optional callbacks.
-type funcDoor struct {
+// funcHandler is an env.ConnHandler made of optional callbacks.
+type funcHandler struct {
 	opened   func(c env.Conn)
 	received func(c env.Conn, frame *env.Frame)
 	closed   func(c env.Conn, cause error)
 }
 
-func (d *funcDoor) Opened(c env.Conn) {
+func (d *funcHandler) Opened(c env.Conn) {
 	if d.opened != nil {
 		d.opened(c)
 	}
 }
 
-func (d *funcDoor) Received(c env.Conn, frame *env.Frame) {
+func (d *funcHandler) Received(c env.Conn, frame *env.Frame) {
 	if d.received != nil {
 		d.received(c, frame)
 		return
@@ -43,7 +43,7 @@ func (d *funcDoor) Received(c env.Conn, frame *env.Frame) {
 	frame.Release()
 }
 
-func (d *funcDoor) Closed(c env.Conn, cause error) {
+func (d *funcHandler) Closed(c env.Conn, cause error) {
 	if d.closed != nil {
 		d.closed(c, cause)
 	}
@@ -51,7 +51,7 @@ func (d *funcDoor) Closed(c env.Conn, cause error) {
 
 // echo sends every frame back without allocating.
 type echo struct {
-	funcDoor
+	funcHandler
 	chunks [2]env.Chunk
 	length [4]byte
 }
@@ -88,12 +88,12 @@ func startNodeWith(t testing.TB, c netio.Config) *netio.Node {
 
 // listening starts a node whose shards share one listener, and returns its address.
 func listening(
-	t testing.TB, shards int, options env.Options, door func(w *env.World) env.Door,
+	t testing.TB, shards int, options env.Options, handler func(w *env.World) env.ConnHandler,
 ) string {
 	t.Helper()
 	addresses := make(chan env.Address, shards)
 	startNode(t, shards, func(w *env.World) {
-		l, err := w.Network.Listen("127.0.0.1:0", options, door(w))
+		l, err := w.Network.Listen("127.0.0.1:0", options, handler(w))
 		if err != nil {
 			t.Errorf("listen: %v", err)
 		}
@@ -136,7 +136,7 @@ func readFrame(t testing.TB, c net.Conn) []byte {
 	return payload
 }
 
-func newEcho(*env.World) env.Door { return new(echo) }
+func newEcho(*env.World) env.ConnHandler { return new(echo) }
 
 func TestEchoOverRealSocket(t *testing.T) {
 	c := dial(t, listening(t, 2, highLimits(), newEcho))
@@ -154,8 +154,8 @@ func TestEchoOverRealSocket(t *testing.T) {
 
 func TestConnectionsSpreadEvenly(t *testing.T) {
 	const shards, each = 3, 4
-	address := listening(t, shards, highLimits(), func(w *env.World) env.Door {
-		return &funcDoor{opened: func(c env.Conn) {
+	address := listening(t, shards, highLimits(), func(w *env.World) env.ConnHandler {
+		return &funcHandler{opened: func(c env.Conn) {
 			c.Send([]env.Chunk{{Bytes: framed([]byte{byte(w.Shards.Self())})}})
 		}}
 	})
@@ -175,7 +175,7 @@ func TestStopClosesConnectionsAndCancelsTasks(t *testing.T) {
 	unwound := make(chan bool, 1)
 	opened := make(chan env.Address, 1)
 	n, err := netio.Start(netio.Config{Shards: 1, Boot: func(w *env.World) {
-		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{
 			opened: func(env.Conn) { opened <- "" },
 			closed: func(_ env.Conn, cause error) { causes <- cause },
 		})
@@ -215,7 +215,7 @@ func TestStopSendsLastResponse(t *testing.T) {
 	address := make(chan env.Address, 1)
 	started := make(chan struct{})
 	n, err := netio.Start(netio.Config{Shards: 1, Boot: func(w *env.World) {
-		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{
 			received: func(c env.Conn, f *env.Frame) {
 				<-started
 				c.Send([]env.Chunk{{Bytes: framed([]byte("stopping"))}})

@@ -37,7 +37,7 @@ func drop(fd, length int) error {
 
 // rangeServer responds to each frame with a file range.
 type rangeServer struct {
-	funcDoor
+	funcHandler
 	file env.File
 }
 

@@ -55,7 +55,7 @@ type receiving struct {
 	received int
 	// lender is the connection's handler (c.door) if the handler supplied the buffer in body. It is
 	// nil if the buffer comes from the shard's pool.
-	lender env.StreamingDoor
+	lender env.StreamingConnHandler
 	// stash.bytes[stashFrom:stashTo] holds data that was read but could not be delivered. The socket
 	// is not read until the stash is empty.
 	stash     buffer
@@ -179,7 +179,7 @@ func (c *conn) mayRead() bool {
 // mayDeliver reports whether another frame may be delivered to the connection's handler.
 func (c *conn) mayDeliver() bool {
 	return c.state == connOpen && !c.paused && !c.closeAfterSend && !c.shard.closing &&
-		!c.preempted && c.unsent <= int64(c.options.UnsentBytesMax) && c.hasResponseRoom()
+		!c.preempted && c.unsent <= int64(c.options.UnsentBytesMax) && c.hasResponseCapacity()
 }
 
 // parseFrames splits the input into frames and delivers them. If delivery stops, it returns the
@@ -257,9 +257,9 @@ func (c *conn) parseNextFrame(in []byte) (rest []byte) {
 // borrowBody requests a buffer for the current frame from the connection's handler, and reports
 // whether the handler supplied one.
 func (c *conn) borrowBody() bool {
-	if door, ok := c.door.(env.StreamingDoor); ok && c.options.BufferedBytesMax == 0 {
-		if c.body.bytes = door.FrameBuffer(c.size); c.body.bytes != nil {
-			c.lender = door
+	if handler, ok := c.handler.(env.StreamingConnHandler); ok && c.options.BufferedBytesMax == 0 {
+		if c.body.bytes = handler.FrameBuffer(c.size); c.body.bytes != nil {
+			c.lender = handler
 		}
 	}
 	return c.lender != nil
@@ -321,7 +321,7 @@ func (c *conn) deliverBody() {
 	c.body, c.size, c.received = buffer{}, 0, 0
 	if c.lender != nil {
 		c.lender, c.latest = nil, size
-		c.door.Received(c, env.NewFrame(b.bytes, nil))
+		c.handler.Received(c, env.NewFrame(b.bytes, nil))
 		return
 	}
 	c.charge(0)
@@ -332,7 +332,7 @@ func (c *conn) deliverBody() {
 func (c *conn) deliver(b buffer, size int) {
 	c.largest, c.latest = max(c.largest, size), size
 	c.shard.endExemption(c)
-	c.door.Received(c, c.shard.wrap(c, b, size))
+	c.handler.Received(c, c.shard.wrap(c, b, size))
 	c.countFrame()
 }
 
@@ -391,7 +391,7 @@ func (c *conn) resume() {
 	}
 }
 
-// endOfStream handles EOF from the peer. This turn's responses are still sent before Door.Closed is
+// endOfStream handles EOF from the peer. This turn's responses are still sent before ConnHandler.Closed is
 // called.
 func (c *conn) endOfStream() {
 	if c.body.bytes != nil || c.lengthReceived > 0 {

@@ -11,12 +11,12 @@ import (
 	"odradek/core/env"
 )
 
-// countingDoor counts the received frames and their bytes.
-type countingDoor struct{ bytes, frames int }
+// countingHandler counts the received frames and their bytes.
+type countingHandler struct{ bytes, frames int }
 
-func (d *countingDoor) Opened(env.Conn)        {}
-func (d *countingDoor) Closed(env.Conn, error) {}
-func (d *countingDoor) Received(_ env.Conn, frame *env.Frame) {
+func (d *countingHandler) Opened(env.Conn)        {}
+func (d *countingHandler) Closed(env.Conn, error) {}
+func (d *countingHandler) Received(_ env.Conn, frame *env.Frame) {
 	d.bytes += len(frame.Payload)
 	d.frames++
 	frame.Release()
@@ -38,8 +38,8 @@ func TestTurnFinishesLargeFrame(t *testing.T) {
 	if _, err := unix.FcntlInt(uintptr(pipe[1]), unix.F_SETPIPE_SZ, 512<<10); err != nil {
 		t.Fatal(err)
 	}
-	door := new(countingDoor)
-	c := &conn{shard: s, door: door, options: &env.Options{FrameBytesMax: 1 << 20}, fd: pipe[0]}
+	handler := new(countingHandler)
+	c := &conn{shard: s, handler: handler, options: &env.Options{FrameBytesMax: 1 << 20}, fd: pipe[0]}
 	if err := s.open(c); err != nil {
 		t.Fatal(err)
 	}
@@ -53,8 +53,8 @@ func TestTurnFinishesLargeFrame(t *testing.T) {
 	}
 	for turn, want := range []int{first, first + second} {
 		c.readable(eventRead)
-		if door.bytes != want {
-			t.Errorf("%d bytes of frames after turn %d, want %d", door.bytes, turn+1, want)
+		if handler.bytes != want {
+			t.Errorf("%d bytes of frames after turn %d, want %d", handler.bytes, turn+1, want)
 		}
 	}
 	c.end(env.ErrClosed)

@@ -37,14 +37,14 @@ func TestDialTriesEveryAddress(t *testing.T) {
 	withNames(t, func() ([]netip.Addr, error) {
 		return ips("127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"), nil
 	}, func(tk *task.Task, s *Shard) {
-		port := listenOn(s, "127.0.0.4:0", &localsDoor{})
+		port := listenOn(s, "127.0.0.4:0", &localsHandler{})
 		dropPackets(t, "127.0.0.2"+port)
 		name := "peer.test" + port
 		expectDial(t, tk, s, name, "127.0.0.4"+port)
 		if order := s.Addresses(name); order[0] != "127.0.0.4"+port {
 			t.Errorf("the next dial tries %v", order)
 		}
-		listenOn(s, "127.0.0.5"+port, &localsDoor{})
+		listenOn(s, "127.0.0.5"+port, &localsHandler{})
 		s.Demote(name, "127.0.0.4"+port)
 		expectDial(t, tk, s, name, "127.0.0.5"+port)
 	})
@@ -59,8 +59,8 @@ func TestDialUsesCacheDuringDNSOutage(t *testing.T) {
 		return nil, &net.DNSError{IsTimeout: true}
 	}, func(tk *task.Task, s *Shard) {
 		defer close(results) // unblocks the running lookup, which Node.Wait waits for
-		port := listenOn(s, "127.0.0.2:0", &localsDoor{})
-		listenOn(s, "127.0.0.3"+port, &localsDoor{})
+		port := listenOn(s, "127.0.0.2:0", &localsHandler{})
+		listenOn(s, "127.0.0.3"+port, &localsHandler{})
 		name := "peer.test" + port
 		// respond completes the running lookup and starts another, which hangs.
 		respond := func(found []netip.Addr) {
@@ -69,7 +69,7 @@ func TestDialUsesCacheDuringDNSOutage(t *testing.T) {
 			<-done
 			s.node.resolver.refresh(name, 0)
 		}
-		_, err := s.Dial(tk, name, env.Options{}, &localsDoor{}, tk.Now().Plus(time.Millisecond))
+		_, err := s.Dial(tk, name, env.Options{}, &localsHandler{}, tk.Now().Plus(time.Millisecond))
 		if !errors.Is(err, env.ErrTimedOut) {
 			t.Errorf("before the first result: %v", err)
 		}

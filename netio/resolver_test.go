@@ -13,12 +13,12 @@ import (
 	"odradek/core/task"
 )
 
-// localsDoor records the local addresses of accepted connections.
-type localsDoor struct{ locals task.Queue[env.Address] }
+// localsHandler records the local addresses of accepted connections.
+type localsHandler struct{ locals task.Queue[env.Address] }
 
-func (d *localsDoor) Opened(c env.Conn)               { d.locals.Put(c.Local()) }
-func (*localsDoor) Received(_ env.Conn, f *env.Frame) { f.Release() }
-func (*localsDoor) Closed(env.Conn, error)            {}
+func (d *localsHandler) Opened(c env.Conn)               { d.locals.Put(c.Local()) }
+func (*localsHandler) Received(_ env.Conn, f *env.Frame) { f.Release() }
+func (*localsHandler) Closed(env.Conn, error)            {}
 
 // withNames runs body on a node that resolves host names with the lookup function.
 func withNames(t *testing.T, lookup func() ([]netip.Addr, error), body func(*task.Task, *Shard)) {
@@ -46,8 +46,8 @@ func ips(texts ...string) (all []netip.Addr) {
 }
 
 // listenOn opens a listener and returns its ":port".
-func listenOn(s *Shard, at env.Address, door env.Door) env.Address {
-	l, err := s.Listen(at, env.Options{}, door)
+func listenOn(s *Shard, at env.Address, handler env.ConnHandler) env.Address {
+	l, err := s.Listen(at, env.Options{}, handler)
 	if err != nil {
 		panic(err)
 	}
@@ -56,7 +56,7 @@ func listenOn(s *Shard, at env.Address, door env.Door) env.Address {
 }
 
 func expectDial(t *testing.T, tk *task.Task, s *Shard, to, want env.Address) {
-	c, err := s.Dial(tk, to, env.Options{}, &localsDoor{}, tk.Now().Plus(time.Minute))
+	c, err := s.Dial(tk, to, env.Options{}, &localsHandler{}, tk.Now().Plus(time.Minute))
 	if err != nil {
 		t.Error(err)
 	} else if c.Remote() != want {
@@ -73,13 +73,13 @@ func TestWildcardListenerReportsTheDialedAddress(t *testing.T) {
 		hosts = append(hosts, "[::1]")
 	}
 	withNames(t, nil, func(tk *task.Task, s *Shard) {
-		door := &localsDoor{}
-		port := listenOn(s, ":0", door)
+		handler := &localsHandler{}
+		port := listenOn(s, ":0", handler)
 		for _, host := range hosts {
 			if expectDial(t, tk, s, host+port, host+port); t.Failed() {
 				return
 			}
-			if local, _ := door.locals.Take(tk, kafka.Never, "a connection"); local != host+port {
+			if local, _ := handler.locals.Take(tk, kafka.Never, "a connection"); local != host+port {
 				t.Errorf("a client of %s came in at %s", host+port, local)
 			}
 		}

@@ -43,7 +43,7 @@ func sendHungFile(t *testing.T, world harness) {
 		hung := &hungFile{File: suite.Must(w.Disk.Create("hung")).(*diskio.File)}
 		suite.MustSucceed(hung.WriteAt(content, 0))
 		var equal task.Future[bool]
-		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{
 			received: func(_ env.Conn, f *env.Frame) {
 				if hung.thawed.Done() {
 					equal.Resolve(bytes.Equal(f.Payload, content[4:]), nil)
@@ -78,7 +78,7 @@ func TestShardRestsWhileAReadHangsAfterAFullSocket(t *testing.T) {
 		hung := &hungFile{File: suite.Must(w.Disk.Create("hung")).(*diskio.File)}
 		suite.MustSucceed(hung.WriteAt(content, 0))
 		var received, turns int
-		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{
 			received: func(_ env.Conn, f *env.Frame) {
 				received++
 				f.Release()

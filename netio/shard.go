@@ -31,7 +31,7 @@ type Shard struct {
 	// These lists of connections are processed once per turn:
 	//   - dirty: data is queued and needs a flush.
 	//   - input: the socket is readable, or delivery of frames restarts.
-	//   - ended: the socket is closed, and Door.Closed is pending.
+	//   - ended: the socket is closed, and ConnHandler.Closed is pending.
 	dirty, dirtyNow []*conn
 	input, inputNow []*conn
 	ended, endedNow []*conn
@@ -146,15 +146,15 @@ func (s *Shard) Post(fn func()) bool {
 // world returns the environment that is passed to Config.Boot.
 func (s *Shard) world(seed *random) *env.World {
 	return &env.World{
-		Loop:    s.loop,
-		Clock:   &s.clock,
-		Random:  seed.Fork(fmt.Sprintf("shard %d", s.index)),
-		Network: s,
-		Disk:    s.disk,
-		Shards:  &s.mail,
-		Trace:   noTrace{},
-		Beside:  s.runInBackground,
-		Halt:    s.halt,
+		Loop:     s.loop,
+		Clock:    &s.clock,
+		Random:   seed.Fork(fmt.Sprintf("shard %d", s.index)),
+		Network:  s,
+		Disk:     s.disk,
+		Shards:   &s.mail,
+		Trace:    noTrace{},
+		OnWorker: s.runInBackground,
+		Halt:     s.halt,
 
 		ReadClock: s.clock.read,
 	}
@@ -269,7 +269,7 @@ func (s *Shard) sleep() int {
 	return n
 }
 
-// notifyAllClosed calls Door.Closed for the connections that have ended.
+// notifyAllClosed calls ConnHandler.Closed for the connections that have ended.
 func (s *Shard) notifyAllClosed() {
 	s.endedNow, s.ended = s.ended, s.endedNow[:0]
 	for i, c := range s.endedNow {
@@ -291,7 +291,7 @@ func (s *Shard) catch() {
 }
 
 // shutDown cancels the tasks and releases the shard's resources. Unless the node has failed, it
-// first sends pending responses and calls Door.Closed for each connection.
+// first sends pending responses and calls ConnHandler.Closed for each connection.
 func (s *Shard) shutDown() {
 	defer s.catch() // a cancelled task's deferred call may panic too
 	s.closing = true

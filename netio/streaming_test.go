@@ -12,21 +12,21 @@ import (
 	"odradek/core/task"
 )
 
-// lendingDoor receives frames into its own buffer.
-type lendingDoor struct {
-	funcDoor
+// lendingHandler receives frames into its own buffer.
+type lendingHandler struct {
+	funcHandler
 	buffer   []byte
 	progress func(prefix []byte)
 }
 
-func (d *lendingDoor) FrameBuffer(size int) []byte { return d.buffer[:size] }
+func (d *lendingHandler) FrameBuffer(size int) []byte { return d.buffer[:size] }
 
-func (d *lendingDoor) FrameProgress(prefix []byte) { d.progress(prefix) }
+func (d *lendingHandler) FrameProgress(prefix []byte) { d.progress(prefix) }
 
-// The sender sends the rest of a frame only after the connection handler (an env.StreamingDoor) has
+// The sender sends the rest of a frame only after the connection handler (an env.StreamingConnHandler) has
 // seen the frame's first part. The sender then closes the connection in the middle of a second
 // frame.
-func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
+func TestStreamingHandlerSeesIncompleteFrames(t *testing.T) {
 	const firstPart = 100_000
 	payload := bytes.Repeat([]byte("0123456"), 50_000)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -47,7 +47,7 @@ func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 	runOnNode(t, func(tk *task.Task, w *env.World) {
 		var ended task.Future[int]
 		frames, resume := 0, sync.OnceFunc(func() { close(seen) })
-		door := &lendingDoor{buffer: make([]byte, len(payload)), progress: func(prefix []byte) {
+		handler := &lendingHandler{buffer: make([]byte, len(payload)), progress: func(prefix []byte) {
 			if !bytes.HasPrefix(payload, prefix) {
 				t.Errorf("the first %d bytes differ", len(prefix))
 			}
@@ -55,15 +55,15 @@ func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 				resume()
 			}
 		}}
-		door.received = func(_ env.Conn, f *env.Frame) {
-			if frames++; !bytes.Equal(f.Payload, payload) || &f.Payload[0] != &door.buffer[0] {
+		handler.received = func(_ env.Conn, f *env.Frame) {
+			if frames++; !bytes.Equal(f.Payload, payload) || &f.Payload[0] != &handler.buffer[0] {
 				t.Error("the frame was not read into the door's buffer")
 			}
 			f.Release()
 		}
-		door.closed = func(_ env.Conn, cause error) { ended.Resolve(frames, cause) }
+		handler.closed = func(_ env.Conn, cause error) { ended.Resolve(frames, cause) }
 		options := env.Options{FrameBytesMax: len(payload)}
-		_, err := w.Network.Dial(tk, env.Address(l.Addr().String()), options, door, kafka.Never)
+		_, err := w.Network.Dial(tk, env.Address(l.Addr().String()), options, handler, kafka.Never)
 		if err != nil {
 			t.Error(err)
 		} else if n, err := ended.Await(tk, kafka.Never, "EOF"); n != 1 || !errors.Is(err, env.ErrReset) {

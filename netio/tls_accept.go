@@ -89,12 +89,12 @@ func newHandshakes(l *listener) *handshakes {
 	return all
 }
 
-// accept registers a new connection. Door.Opened is called only if its handshake succeeds.
+// accept registers a new connection. ConnHandler.Opened is called only if its handshake succeeds.
 func (all *handshakes) accept(c *conn) {
 	l, loop := all.listener, c.shard.loop
 	a := &accepted{handshake: handshake{conn: c}}
 	if a.watch() != nil {
-		l.refuse(c.fd, c.remote)
+		l.closeUnopened(c.fd, c.remote)
 		return
 	}
 	timeout := loop.NewTimer(func() { a.abort(errHandshakeTimedOut) })

@@ -25,12 +25,12 @@ import (
 // encrypted is a network that uses TLS for every connection.
 type encrypted struct{ env.Network }
 
-func (e encrypted) Listen(at env.Address, o env.Options, d env.Door) (env.Listener, error) {
+func (e encrypted) Listen(at env.Address, o env.Options, d env.ConnHandler) (env.Listener, error) {
 	o.TLS = "SSL"
 	return e.Network.Listen(at, o, d)
 }
 
-func (e encrypted) Dial(t *task.Task, to env.Address, o env.Options, d env.Door,
+func (e encrypted) Dial(t *task.Task, to env.Address, o env.Options, d env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
 	o.TLS = "SSL"
 	return e.Network.Dial(t, to, o, d, deadline)
@@ -58,12 +58,12 @@ func newMutual() mutual {
 }
 
 // listeningTLS starts a single-shard node. failures receives its handshake errors.
-func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failures chan error) {
+func listeningTLS(t testing.TB, m mutual, handler env.ConnHandler) (address string, failures chan error) {
 	addresses, failures := make(chan env.Address), make(chan error, 100)
 	startNodeWith(t, netio.Config{Shards: 1, TLS: m,
 		HandshakeFailed: func(err error) { failures <- err },
 		Boot: func(w *env.World) {
-			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), door)).Address()
+			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), handler)).Address()
 		}})
 	return string(<-addresses), failures
 }
@@ -105,7 +105,7 @@ func TestFragmentedTLSRecords(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		m := newMutual()
 		m.MaxVersion = version
-		address, _ := listeningTLS(t, m, &funcDoor{received: func(c env.Conn, f *env.Frame) {
+		address, _ := listeningTLS(t, m, &funcHandler{received: func(c env.Conn, f *env.Frame) {
 			subject, _ := c.(env.TLSConn).PeerSubject()
 			c.Send([]env.Chunk{{Bytes: framed([]byte(subject + string(f.Payload)))}})
 			f.Release()
@@ -136,7 +136,7 @@ func TestTamperedRecordClosesConnection(t *testing.T) {
 
 func TestFailedHandshakesAreReportedOnce(t *testing.T) {
 	m := newMutual()
-	address, failures := listeningTLS(t, m, &funcDoor{opened: func(env.Conn) { t.Error("opened") }})
+	address, failures := listeningTLS(t, m, &funcHandler{opened: func(env.Conn) { t.Error("opened") }})
 	expectFailure := func(c net.Conn, sent []byte, want string) {
 		t.Helper()
 		_, _ = c.Write(sent)
@@ -211,13 +211,13 @@ func TestFullNodeEvictsUnauthenticatedConnections(t *testing.T) {
 	options.InitialFrameBytesMax = 100
 	node := startNodeWith(t, netio.Config{Shards: 1, TLS: m, ConnectionsMax: 3,
 		Boot: func(w *env.World) {
-			door := &funcDoor{received: func(c env.Conn, f *env.Frame) {
+			handler := &funcHandler{received: func(c env.Conn, f *env.Frame) {
 				if string(f.Payload) == "login" {
 					c.(env.FrameLimiter).LiftFrameLimit()
 				}
 				new(echo).Received(c, f)
 			}}
-			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", options, door)).Address()
+			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", options, handler)).Address()
 		}})
 	address := string(<-addresses)
 	connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
@@ -283,7 +283,7 @@ func TestColdFileIsSentOverTLS(t *testing.T) {
 		defer cold.Close()
 		suite.MustSucceed(cold.WriteAt(content, 0))
 		var equal task.Future[bool]
-		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcHandler{
 			received: func(_ env.Conn, f *env.Frame) {
 				equal.Resolve(bytes.Equal(f.Payload, content[4:]), nil)
 				f.Release()

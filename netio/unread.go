@@ -75,8 +75,8 @@ func (u *unread) releaseShared(bytes []byte) {
 	}
 }
 
-// hasResponseRoom reports whether the connection's unsent responses allow another request.
-func (c *conn) hasResponseRoom() bool {
+// hasResponseCapacity reports whether the connection's unsent responses allow another request.
+func (c *conn) hasResponseCapacity() bool {
 	switch {
 	case c.copied <= limitedCopiedBytesMax || c.listener == nil:
 		return true

@@ -9,7 +9,7 @@ import (
 )
 
 // The Go scheduler has no priorities, so a shard that is preempted waits for all runnable
-// goroutines. The jobs of World.Beside are therefore limited. The limits apply per task name, so
+// goroutines. The jobs of World.OnWorker are therefore limited. The limits apply per task name, so
 // that one kind of long job cannot hold up the other kinds.
 const (
 	// jobsMax limits the running jobs of the node's own tasks.

@@ -46,8 +46,8 @@ type spaceWait struct {
 func (w *spaceWait) Available() (bytes []int64) {
 	for i, d := range w.Directories {
 		bytes = append(bytes, -1)
-		if space, known := d.Room(); known {
-			bytes[i] = space.Free + space.Aside
+		if space, known := d.Space(); known {
+			bytes[i] = space.Free + space.Reserve
 		}
 	}
 	return bytes

@@ -69,11 +69,11 @@ func (r *runner) logReady(listeners []config.Listener, report broker.Report) {
 			"is unreadable or identifies the same partition as another directory", dir))
 	}
 	const asideLinesMax = 100 // a node that returns after healing can have thousands
-	for _, dir := range report.Aside[:min(len(report.Aside), asideLinesMax)] {
+	for _, dir := range report.MovedAside[:min(len(report.MovedAside), asideLinesMax)] {
 		r.log.Always(env.LevelWarn, fmt.Sprintf("a partition that is not in the cluster metadata "+
 			"was moved to %s, with all its records", dir))
 	}
-	if more := len(report.Aside) - asideLinesMax; more > 0 {
+	if more := len(report.MovedAside) - asideLinesMax; more > 0 {
 		r.log.Always(env.LevelWarn,
 			fmt.Sprintf("%d more partitions were moved to -stray directories", more))
 	}
@@ -104,7 +104,7 @@ func stoppedMessage(ready, clean bool) string {
 }
 
 // logDiskSpace logs that the disk has become full or has free space again.
-func (r *runner) logDiskSpace(path string, space diskio.Room) {
+func (r *runner) logDiskSpace(path string, space diskio.Space) {
 	switch {
 	case space.OutOfInodes:
 		r.events().Error(space.String(), "directory", path, "remedy", inodesRemedy)

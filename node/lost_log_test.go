@@ -17,7 +17,7 @@ import (
 // must not lead with an empty log, because the other replicas would then truncate theirs.
 func TestLastISRMemberWithoutItsLogDoesNotLead(t *testing.T) {
 	suite.LongOnly(t)
-	for name, damage := range map[string]func(dir string) error{
+	for name, corrupt := range map[string]func(dir string) error{
 		"missing directory": func(dir string) error { return os.RemoveAll(dir + "/orders-0") },
 		"unreadable topic ID": func(dir string) error {
 			return os.WriteFile(dir+"/orders-0/partition.metadata", make([]byte, 43), 0)
@@ -55,7 +55,7 @@ func TestLastISRMemberWithoutItsLogDoesNotLead(t *testing.T) {
 			if err := os.Remove(filepath.Join(c.Dir(last), "odradek.log-states")); err != nil {
 				t.Fatal(err)
 			}
-			if err := damage(c.Dir(last)); err != nil {
+			if err := corrupt(c.Dir(last)); err != nil {
 				t.Fatal(err)
 			}
 			c.Restart(last, first)

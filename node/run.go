@@ -102,7 +102,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	}
 	r.directories, err = openDirs(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
-			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
+			Notify:        func(space diskio.Space) { r.logDiskSpace(path, space) },
 			NoDescriptors: r.noteNoDescriptors}
 	})
 	if err != nil {
@@ -125,7 +125,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		MemoryBytes:  r.memory.Bytes,
 		Telemetry:    r.metrics.ReceiveTelemetry,
 		Ready:        r.onReady,
-		Tell:         r.log.Notice,
+		Notify:       r.log.Notice,
 		SetLogLevel:  r.log.SetLevel,
 
 		OnTooFewFiles:      r.logTooFewFiles,
@@ -192,7 +192,7 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		SharedThreads:   r.directories.Several(),
 		ConnectionsMax:  r.limits.connections,
 		PooledBytesMax:  r.pooledBytesMax(),
-		Refused:         r.logRejectedConnection,
+		Rejected:        r.logRejectedConnection,
 		TLS:             r.certificates,
 		HandshakeFailed: r.log.Notice,
 		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directories.Disks(s) },

@@ -156,7 +156,7 @@ type Proposal struct {
 	ISR     []Member
 	Epoch   kafka.LeaderEpoch
 	Version kafka.PartitionEpoch
-	// sent is true once the proposal has been returned for sending. Unanswered clears it for a retry.
+	// sent is true once the proposal has been returned for sending. ProposalInDoubt clears it for a retry.
 	sent bool
 }
 
@@ -167,7 +167,7 @@ func (p *Proposal) has(id kafka.BrokerID) bool {
 // Propose returns an ISR change to send to the controller, or nil. It adds followers that have all
 // committed records, and removes followers that have lagged for too long. mayJoin reports whether a
 // broker with the given broker epoch is registered and active. Only one proposal is pending at a
-// time, until Refused or a metadata update resolves it.
+// time, until ProposalRejected or a metadata update resolves it.
 func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 	mayJoin func(kafka.BrokerID, kafka.BrokerEpoch) bool) *Proposal {
 	if r.role != Leader {
@@ -225,8 +225,8 @@ func (r *Replica) HandOver() *Proposal {
 	return r.proposal
 }
 
-// Refused discards a proposal that the controller has definitively rejected.
-func (r *Replica) Refused(p *Proposal) {
+// ProposalRejected discards a proposal that the controller has definitively rejected.
+func (r *Replica) ProposalRejected(p *Proposal) {
 	if r.proposal == p {
 		r.proposal = nil
 		if r.role == Leader {
@@ -235,12 +235,12 @@ func (r *Replica) Refused(p *Proposal) {
 	}
 }
 
-// Unanswered marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
-func (r *Replica) Unanswered(p *Proposal) { p.sent = false }
+// ProposalInDoubt marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
+func (r *Replica) ProposalInDoubt(p *Proposal) { p.sent = false }
 
-// ForgetHighWatermark resets the high watermark to the local start offset. Call it on a new Replica
+// ResetHighWatermark resets the high watermark to the local start offset. Call it on a new Replica
 // of a replicated partition, whose log may end with uncommitted records.
-func (r *Replica) ForgetHighWatermark() {
+func (r *Replica) ResetHighWatermark() {
 	r.highWatermark = r.Log.LocalStartOffset()
 	r.notifyChange()
 }
@@ -269,10 +269,10 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 	return 0, 0, false
 }
 
-// LogCut moves the high watermark back within the log's range after a follower has truncated either
+// LogTruncated moves the high watermark back within the log's range after a follower has truncated either
 // end of its log to match the leader. Raising it to the log start offset is safe, because the
 // leader deletes only committed records.
-func (r *Replica) LogCut() {
+func (r *Replica) LogTruncated() {
 	before := r.highWatermark
 	r.highWatermark = min(max(before, r.Log.LocalStartOffset()), r.Log.LogEndOffset())
 	r.notifyChange()

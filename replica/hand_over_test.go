@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-func TestHandOverKeepsAnUnansweredISRExpansion(t *testing.T) {
+func TestHandOverKeepsAnISRExpansionInDoubt(t *testing.T) {
 	w := newWorld(t)
 	defer w.loop.Close()
 	r := w.replica
@@ -16,11 +16,11 @@ func TestHandOverKeepsAnUnansweredISRExpansion(t *testing.T) {
 	r.FetchedBy(0, 9, 1, 0, 0)
 	mayJoin := func(kafka.BrokerID, kafka.BrokerEpoch) bool { return true }
 	expansion := r.Propose(0, time.Second, mayJoin)
-	r.Unanswered(expansion)
+	r.ProposalInDoubt(expansion)
 	if r.HandOver(); !r.WaitsFor(9) {
 		t.Error("the leader commits without a follower that may be in the ISR")
 	}
-	if r.Refused(expansion); r.HandOver() == nil {
+	if r.ProposalRejected(expansion); r.HandOver() == nil {
 		t.Error("the leader does not hand over after the expansion was rejected")
 	}
 }

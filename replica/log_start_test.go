@@ -35,7 +35,7 @@ func TestFollowerBelowReportedStartCannotJoinISR(t *testing.T) {
 		p := r.Propose(0, time.Second, func(kafka.BrokerID, kafka.BrokerEpoch) bool { return true })
 		if p != nil {
 			joined = append(joined, start)
-			r.Refused(p)
+			r.ProposalRejected(p)
 		}
 	}
 	if !slices.Equal(joined, []kafka.Offset{8}) {
@@ -110,7 +110,7 @@ func TestANewLogStartWakesTheConsumersOfAFollower(t *testing.T) {
 	if err := r.Log.DeleteRecords(8); err != nil {
 		t.Fatal(err)
 	}
-	r.LogCut()
+	r.LogTruncated()
 	r.Followed(8)
 	if consumer.times != 1 {
 		t.Errorf("%d notifications of the high watermark %d, want 1", consumer.times, r.HighWatermark())

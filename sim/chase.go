@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// chasedWithin bounds the delay from Node.HasNews, which reports unreplicated data, to the crash.
+	// chasedWithin bounds the delay from Node.HasUnreplicated, which reports unreplicated data, to the crash.
 	// Within that time, the new data may reach all, some or none of the peers.
 	chasedWithin = 2 * time.Millisecond
-	// chasedNewsMax bounds the number of HasNews calls that are skipped before the crash. Each skipped
+	// chasedWritesMax bounds the number of HasUnreplicated calls that are skipped before the crash. Each skipped
 	// call delays the crash, which gives followers time to learn of their peers' progress.
-	chasedNewsMax = 6
-	// chaseTimeout is how long to wait for those HasNews calls before crashing the leader anyway.
+	chasedWritesMax = 6
+	// chaseTimeout is how long to wait for those HasUnreplicated calls before crashing the leader anyway.
 	chaseTimeout = 300 * time.Millisecond
 )
 
@@ -43,14 +43,14 @@ func (m *nemesis) chase(times int, pick chance.Stream) bool {
 			m.resumeChase(next, times-1, pick)
 		}
 	}
-	skip, waiting := int(pick.Below(chasedNewsMax)), true
+	skip, waiting := int(pick.Below(chasedWritesMax)), true
 	scheduleCrash := func() {
 		if waiting {
-			waiting, first.hasNews = false, nil
+			waiting, first.hasUnreplicated = false, nil
 			m.world.later(soon, schedule.Fault, crash)
 		}
 	}
-	first.hasNews = func() {
+	first.hasUnreplicated = func() {
 		if skip--; skip < 0 {
 			scheduleCrash()
 		}
@@ -82,10 +82,10 @@ func (m *nemesis) leader() (first *Node) {
 	return first
 }
 
-// HasNews is called by the node's program when it has just received data that its peers lack, which
+// HasUnreplicated is called by the node's program when it has just received data that its peers lack, which
 // is the worst moment for a crash.
-func (n *Node) HasNews() {
-	if n.hasNews != nil {
-		n.hasNews()
+func (n *Node) HasUnreplicated() {
+	if n.hasUnreplicated != nil {
+		n.hasUnreplicated()
 	}
 }

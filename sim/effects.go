@@ -51,8 +51,8 @@ var effects = [...]effect{
 		apply: (*injection).killPeer},
 	{Effect: Effect{Name: "shutdown", Kind: fault.NodeTerminate}, apply: (*injection).asUsual},
 	{Effect: Effect{Name: "isolate", Kind: fault.NetworkPartition}, needsPeers: true,
-		apply: func(in *injection) bool { return in.node.cutOff(in.Lasts) }},
-	{Effect: Effect{Name: "delay-output", Kind: fault.NetworkCutOneWay},
+		apply: func(in *injection) bool { return in.node.isolate(in.Lasts) }},
+	{Effect: Effect{Name: "delay-output", Kind: fault.LinkPartitionOneWay},
 		apply: (*injection).delayOutput},
 	{Effect: Effect{Name: "pause", Kind: fault.NodePause},
 		apply: func(in *injection) bool { return in.stall(func(*shard) bool { return true }) }},
@@ -146,7 +146,7 @@ func (in *injection) depose() bool {
 		in.node.world.alarm(in.node.name, fault.NodeKill.String(), "", 0, 0)
 		in.crash(in.node, false)
 	})
-	return in.node.cutOff(d + in.Lasts)
+	return in.node.isolate(d + in.Lasts)
 }
 
 func (in *injection) unlessCalm(d time.Duration, fn func()) {
@@ -174,8 +174,8 @@ func (in *injection) delayOutput() bool {
 	w := in.node.world
 	for _, other := range w.nodes {
 		if other != in.node {
-			w.CutOneWay(in.node, other)
-			w.faultEnds(in.Lasts, func() { w.MendOneWay(in.node, other) })
+			w.PartitionOneWay(in.node, other)
+			w.faultEnds(in.Lasts, func() { w.RepairOneWay(in.node, other) })
 		}
 	}
 	return true

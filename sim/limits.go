@@ -24,7 +24,7 @@ func (m *nemesis) limitDescriptors(n *Node, pick *chance.Stream, d time.Duration
 // limitInodes leaves a disk with only a few free inodes for d. One time in four it also removes the
 // reserved inodes.
 func (m *nemesis) limitInodes(n *Node, pick *chance.Stream, d time.Duration) string {
-	target, free, aside := n.drawDisk(pick), int(pick.Below(8)), disk.InodesAside
+	target, free, aside := n.drawDisk(pick), int(pick.Below(8)), disk.ReserveInodes
 	if pick.OneIn(4) {
 		aside = 0
 	}

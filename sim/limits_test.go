@@ -14,7 +14,7 @@ func (s *simulated) TakeDescriptors(left int) (restore func()) {
 }
 
 func (s *simulated) TakeInodes() (restore func()) {
-	s.node.disk.LimitInodes(0, disk.InodesAside, false)
+	s.node.disk.LimitInodes(0, disk.ReserveInodes, false)
 	return s.node.disk.UnlimitInodes
 }
 

@@ -8,32 +8,32 @@ import (
 	"odradek/sim/internal/schedule"
 )
 
-// Cut creates a network partition between two nodes, which lasts until Mend.
-func (w *World) Cut(a, b *Node) {
-	w.recordLink(fault.NetworkCut, a, b, "", true)
+// PartitionLink creates a network partition between two nodes, which lasts until RepairLink.
+func (w *World) PartitionLink(a, b *Node) {
+	w.recordLink(fault.LinkPartition, a, b, "", true)
 	defer w.directed().Mute()()
-	w.CutOneWay(a, b)
-	w.CutOneWay(b, a)
+	w.PartitionOneWay(a, b)
+	w.PartitionOneWay(b, a)
 }
 
-// Mend undoes a Cut.
-func (w *World) Mend(a, b *Node) {
-	w.recordLink(fault.NetworkCut, a, b, "", false)
-	w.MendOneWay(a, b)
-	w.MendOneWay(b, a)
+// RepairLink undoes a PartitionLink.
+func (w *World) RepairLink(a, b *Node) {
+	w.recordLink(fault.LinkPartition, a, b, "", false)
+	w.RepairOneWay(a, b)
+	w.RepairOneWay(b, a)
 }
 
-// CutOneWay drops the traffic from one node to another until MendOneWay. After that, the surviving
+// PartitionOneWay drops the traffic from one node to another until RepairOneWay. After that, the surviving
 // connections retransmit the dropped data, as TCP does.
-func (w *World) CutOneWay(from, to *Node) {
-	w.directed().Set(fault.NetworkCutOneWay, from.name, "to "+to.name, true)
-	w.network.Cut(from.index, to.index)
+func (w *World) PartitionOneWay(from, to *Node) {
+	w.directed().Set(fault.LinkPartitionOneWay, from.name, "to "+to.name, true)
+	w.network.PartitionLink(from.index, to.index)
 }
 
-// MendOneWay undoes a CutOneWay.
-func (w *World) MendOneWay(from, to *Node) {
-	w.directed().Set(fault.NetworkCutOneWay, from.name, "to "+to.name, false)
-	w.network.Mend(from.index, to.index)
+// RepairOneWay undoes a PartitionOneWay.
+func (w *World) RepairOneWay(from, to *Node) {
+	w.directed().Set(fault.LinkPartitionOneWay, from.name, "to "+to.name, false)
+	w.network.RepairLink(from.index, to.index)
 }
 
 // Slow multiplies the latency between two nodes by factor. A factor of 0 restores it.
@@ -62,7 +62,7 @@ func (w *World) LimitBandwidth(a, b *Node, bytesPerSecond int64) {
 // "of", it gets the address of the node "at". Open connections are unaffected. To restore the
 // record, pass the same node for "of" and "at".
 func (w *World) PointName(from, of, at *Node) {
-	w.directed().Set(fault.NetworkCutOneWay, from.name, "to "+of.name+" (stale DNS)", of != at)
+	w.directed().Set(fault.LinkPartitionOneWay, from.name, "to "+of.name+" (stale DNS)", of != at)
 	w.network.PointName(from.index, of.index, at.index)
 }
 
@@ -77,13 +77,13 @@ func (w *World) recordLink(kind fault.Kind, a, b *Node, detail string, on bool) 
 // Latency returns the minimum one-way latency between two nodes on a healthy link.
 func (w *World) Latency() time.Duration { return w.config.Network.Latency }
 
-// Relieve ends the current outage early, but fault injection continues. It undoes one Cut on each
+// Relieve ends the current outage early, but fault injection continues. It undoes one PartitionLink on each
 // link. It also heals the disks of the nodes that are waiting to restart, and starts those nodes.
 func (w *World) Relieve() {
 	w.alarm("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
 	for i, n := range w.nodes {
 		for _, other := range w.nodes[:i] {
-			w.Mend(n, other)
+			w.RepairLink(n, other)
 		}
 		if n.restarts && !n.Up() {
 			n.eachDisk((*disk.Disk).Heal)

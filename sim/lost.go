@@ -39,7 +39,7 @@ func (n *Node) HasWritten() {
 	delay := time.Duration(pick.Below(uint64(within)))
 	if len(w.nemesis.targets) > 2 && pick.OneIn(2) {
 		delay = unreplicatedFor
-		n.cutOff(delay + lostSoonWithin)
+		n.isolate(delay + lostSoonWithin)
 	}
 	w.later(delay, schedule.Fault, func() {
 		if !a.over {
@@ -57,7 +57,7 @@ func (n *Node) lose(pick *chance.Stream) bool {
 	}
 	power, cut := pick.OneIn(2), pick.OneIn(2)
 	d := 10*time.Millisecond + pick.Tail(time.Second)
-	if cut && n.cutOff(d) {
+	if cut && n.isolate(d) {
 		w.alarm(n.name, fault.NodeLostAtWrite.String(), "isolated for "+d.String(), 0, 0)
 		return true
 	}
@@ -71,15 +71,15 @@ func (n *Node) lose(pick *chance.Stream) bool {
 	return true
 }
 
-// cutOff isolates the node from the other fault targets for d. It returns false if there is no
+// isolate isolates the node from the other fault targets for d. It returns false if there is no
 // other target.
-func (n *Node) cutOff(d time.Duration) (fired bool) {
+func (n *Node) isolate(d time.Duration) (fired bool) {
 	defer n.world.directed().Mute()()
 	w := n.world
 	for _, other := range w.nemesis.targets {
 		if other != n {
-			w.Cut(n, other)
-			w.faultEnds(d, func() { w.Mend(n, other) })
+			w.PartitionLink(n, other)
+			w.faultEnds(d, func() { w.RepairLink(n, other) })
 			fired = true
 		}
 	}

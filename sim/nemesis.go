@@ -143,7 +143,7 @@ func (m *nemesis) inject(k fault.Kind, value uint64) {
 	case fault.DiskErrorAtPlace:
 		n.failAtPlace(value)
 		return
-	case fault.NetworkCut, fault.NetworkCutOneWay, fault.NetworkSlowLink, fault.NetworkLate:
+	case fault.LinkPartition, fault.LinkPartitionOneWay, fault.NetworkSlowLink, fault.NetworkLate:
 		m.harmLink(k, &pick)
 		return
 	case fault.NetworkPartition:
@@ -333,14 +333,14 @@ func (m *nemesis) harmLink(k fault.Kind, pick *chance.Stream) {
 	net := w.network
 	var fired bool
 	switch k {
-	case fault.NetworkCut:
-		if fired = net.Cut(from, to); fired {
-			net.Cut(to, from)
-			w.faultEnds(d, func() { net.Mend(from, to); net.Mend(to, from) })
+	case fault.LinkPartition:
+		if fired = net.PartitionLink(from, to); fired {
+			net.PartitionLink(to, from)
+			w.faultEnds(d, func() { net.RepairLink(from, to); net.RepairLink(to, from) })
 		}
-	case fault.NetworkCutOneWay:
-		if fired = net.Cut(from, to); fired {
-			w.faultEnds(d, func() { net.Mend(from, to) })
+	case fault.LinkPartitionOneWay:
+		if fired = net.PartitionLink(from, to); fired {
+			w.faultEnds(d, func() { net.RepairLink(from, to) })
 		}
 	case fault.NetworkLate:
 		fired = net.Delay(from, to, pick.Uint64(), d)

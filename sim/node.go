@@ -54,8 +54,8 @@ type Node struct {
 	KeepsCache func() bool
 	// JumpsAreErrors makes the fault node.clock-jump act like MissetClock instead of JumpClock.
 	JumpsAreErrors bool
-	// hasNews, when set, is called by HasNews.
-	hasNews func()
+	// hasUnreplicated, when set, is called by HasUnreplicated.
+	hasUnreplicated func()
 
 	process *process
 	// incarnations counts the processes so far.
@@ -320,7 +320,7 @@ func (n *Node) newShard(index int) *shard {
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	s.world.Objects = n.objects(s, life.Fork("objects"))
 	another := life.Fork("beside")
-	s.world.Beside = func(t *task.Task, work func()) {
+	s.world.OnWorker = func(t *task.Task, work func()) {
 		// Simulate a worker thread by sleeping first and running the work afterwards. If another task
 		// wrongly modifies the work's memory in the meantime, the work sees the change, which exposes the
 		// race.

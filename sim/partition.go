@@ -42,8 +42,8 @@ func (m *nemesis) partition(pick *chance.Stream) bool {
 		names = append(names, a.name)
 		for j, b := range nodes {
 			if i < j && apart(i, j) {
-				m.world.Cut(a, b)
-				m.world.faultEnds(d, func() { m.world.Mend(a, b) })
+				m.world.PartitionLink(a, b)
+				m.world.faultEnds(d, func() { m.world.RepairLink(a, b) })
 			}
 		}
 	}

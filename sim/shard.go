@@ -62,7 +62,7 @@ func (s *shard) observe(t *task.Task) {
 	tr := s.node.world.scheduler.Trace
 	tr.Text(t.Name())
 	if tr.Watching() {
-		tr.Say("%s: runs %s", s.lane.Name, t.Name())
+		tr.Printf("%s: runs %s", s.lane.Name, t.Name())
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"odradek/sim"
 )
 
-// echoes is an env.Door that echoes each frame.
+// echoes is an env.ConnHandler that echoes each frame.
 type echoes struct {
 	head  [4]byte
 	chunk []env.Chunk

@@ -76,12 +76,12 @@ type response struct {
 	last uint64
 }
 
-// listenerDoor is a shard's connection handler (an env.Door). It forwards requests to shard 0.
-type listenerDoor struct{ world *env.World }
+// listenerHandler is a shard's connection handler (an env.ConnHandler). It forwards requests to shard 0.
+type listenerHandler struct{ world *env.World }
 
-func (d *listenerDoor) Opened(env.Conn) {}
+func (d *listenerHandler) Opened(env.Conn) {}
 
-func (d *listenerDoor) Received(c env.Conn, f *env.Frame) {
+func (d *listenerHandler) Received(c env.Conn, f *env.Frame) {
 	if len(f.Payload) == 16 {
 		d.world.Shards.Send(0, &pendingRequest{
 			shard: d.world.Shards.Self(), conn: c,
@@ -91,7 +91,7 @@ func (d *listenerDoor) Received(c env.Conn, f *env.Frame) {
 	f.Release()
 }
 
-func (d *listenerDoor) Closed(env.Conn, error) {}
+func (d *listenerHandler) Closed(env.Conn, error) {}
 
 func options() env.Options {
 	return env.Options{FrameBytesMax: 1 << 20, UnsentBytesMax: 1 << 20, BufferedBytesMax: 1 << 20}
@@ -118,7 +118,7 @@ func toyBoot(b bugs) sim.Boot {
 }
 
 func listen(w *env.World) {
-	if _, err := w.Network.Listen(env.Address(":9092"), options(), &listenerDoor{w}); err != nil {
+	if _, err := w.Network.Listen(env.Address(":9092"), options(), &listenerHandler{w}); err != nil {
 		w.Halt(err)
 	}
 }

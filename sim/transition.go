@@ -115,7 +115,7 @@ func (n *Node) applyEffect(effect fault.Kind, pick *chance.Stream) bool {
 	case fault.NodeOutage:
 		return n.world.nemesis.outage()
 	case fault.NetworkPartition:
-		return n.cutOff(10*time.Millisecond + pick.Tail(time.Second))
+		return n.isolate(10*time.Millisecond + pick.Tail(time.Second))
 	}
 	fired, _ := n.world.nemesis.harmNode(effect, n, pick)
 	return fired

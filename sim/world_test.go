@@ -307,7 +307,7 @@ func TestUnreleasedFramesAreReported(t *testing.T) {
 	pass(t, w)
 }
 
-// keepsFrames is an env.Door that never releases its frames.
+// keepsFrames is an env.ConnHandler that never releases its frames.
 type keepsFrames struct{ frames []*env.Frame }
 
 func (k *keepsFrames) Opened(env.Conn) {}

@@ -16,9 +16,9 @@ import (
 
 	"odradek/client/gateway"
 	"odradek/client/gateway/franz"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
 )
 
@@ -132,7 +132,7 @@ func (a *App) explain(err error) error {
 		return fmt.Errorf("%w; fix the cause, or set Config.OnError to skip such records",
 			(*RecordError)(failure))
 	}
-	if errors.Is(err, replica.ErrDisk) {
+	if errors.Is(err, changelog.ErrDisk) {
 		return a.explainDisk(err)
 	}
 	return err

@@ -329,7 +329,7 @@ func TestRowMovesBetweenTheMergedViewsOfATable(t *testing.T) {
 	a.pipe("k", "-", 4, "k=-@4")
 }
 
-func TestMergeRefusesViewsThatAreCoalescedApart(t *testing.T) {
+func TestMergeRejectsViewsThatAreCoalescedApart(t *testing.T) {
 	isOther := func(k, v string) bool { return !isEuropean(k, v) }
 	topology := streams.NewTopology("app")
 	rows := input(topology, "in").ToTable("t")

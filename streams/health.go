@@ -208,8 +208,8 @@ func (o outage) longer(other outage) outage {
 
 func (o outage) duration(now time.Time) time.Duration { return now.Sub(cmp.Or(o.since, now)) }
 
-// cutOff reports whether a task of a thread's view needs a partition that is unreachable.
-func (m *monitor) cutOff(index int, v *engine.View, task engine.TaskStatus) bool {
+// isUnreachable reports whether a task of a thread's view needs a partition that is unreachable.
+func (m *monitor) isUnreachable(index int, v *engine.View, task engine.TaskStatus) bool {
 	m.lock.Lock()
 	outages, now := m.threads[index].partitions, m.now()
 	m.lock.Unlock()

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"odradek/client/gateway"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/engine"
-	"odradek/streams/internal/replica"
 )
 
 func TestMonitor(t *testing.T) {
@@ -74,7 +74,7 @@ func TestBackendRemedyMatchesCause(t *testing.T) {
 		fs.ErrPermission:      "; set Config.StateDir to a writable directory",
 		errors.New("unknown"): "",
 	} {
-		err := replica.DiskError(cause)
+		err := changelog.DiskError(cause)
 		if got := strings.TrimPrefix(fmt.Sprint(app.explain(err)), err.Error()); got != want {
 			t.Errorf("%v: the remedy is %q, want %q", cause, got, want)
 		}

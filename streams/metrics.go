@@ -91,7 +91,7 @@ func (a *App) Metrics() Metrics {
 		a.threads[i].read(func(v *engine.View) bool {
 			m.add(v)
 			for _, s := range v.Tasks {
-				m.Tasks = append(m.Tasks, taskMetrics(s, a.monitor.cutOff(i, v, s)))
+				m.Tasks = append(m.Tasks, taskMetrics(s, a.monitor.isUnreachable(i, v, s)))
 			}
 			return true
 		})
@@ -126,12 +126,12 @@ func (m *Metrics) add(v *engine.View) {
 	m.GlobalLag = max(m.GlobalLag, v.GlobalLag)
 }
 
-func taskMetrics(s engine.TaskStatus, cutOff bool) TaskMetrics {
+func taskMetrics(s engine.TaskStatus, unreachable bool) TaskMetrics {
 	t := TaskMetrics{
 		Subtopology: s.ID.Subtopology, Partition: s.ID.Partition, State: StateStandby, Lag: s.Lag,
 		WaitingFor: s.WaitingFor}
 	switch {
-	case cutOff:
+	case unreachable:
 		t.State = StateDisconnected
 	case s.Running:
 		t.State = StateRunning

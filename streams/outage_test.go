@@ -245,8 +245,8 @@ func silentLeader(w *watchedApp) {
 	w.await(streams.StateDisconnected, http.StatusServiceUnavailable, "the leader of in-")
 	suite.Eventually(w.t, time.Minute, func() error {
 		for _, task := range w.Metrics().Tasks {
-			cutOff := w.cluster.Leader("in", task.Partition) == leader
-			if cutOff != (task.State == streams.StateDisconnected) {
+			unreachable := w.cluster.Leader("in", task.Partition) == leader
+			if unreachable != (task.State == streams.StateDisconnected) {
 				return fmt.Errorf("task %+v while broker %d is silent", task, leader)
 			}
 		}

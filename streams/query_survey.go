@@ -55,7 +55,7 @@ func (s *surveyor) start(connect func() (*franz.Gateway, error)) (stop func()) {
 
 // use passes the survey of a store to f. Unless it is sufficient, it is first brought up to date.
 func (s *surveyor) use(sample *keySample, sufficient func(*survey) bool, f func(*survey)) error {
-	asked := time.Now()
+	requested := time.Now()
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	if s.connect == nil {
@@ -68,7 +68,7 @@ func (s *surveyor) use(sample *keySample, sufficient func(*survey) bool, f func(
 		s.surveys[sample.Store.Changelog] = v
 	}
 	if !sufficient(v) {
-		if v.readAt.Before(asked) { // otherwise a concurrent query has read for this one too
+		if v.readAt.Before(requested) { // otherwise a concurrent query has read for this one too
 			v.readAt = time.Now()
 			v.err = s.read(v)
 		}

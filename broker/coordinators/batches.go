@@ -57,7 +57,7 @@ func valueBytesMin(r coordinator.Record) int {
 // append appends a batch, and waits for space if necessary.
 func (c *Coordinator) append(t *task.Task, b batch.Batch) kafka.ErrorCode {
 	for ; ; t.Yield() {
-		c.Log.AwaitRoom(t, len(b))
+		c.Log.AwaitSpace(t, len(b))
 		if c.ended {
 			return kafka.ErrNotCoordinator
 		}

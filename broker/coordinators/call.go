@@ -51,15 +51,15 @@ func (c *call) await(t *task.Task) (kmsg.Response, kafka.ErrorCode) {
 	return c.response, c.code
 }
 
-// Answered implements Caller.
-func (c *call) Answered(response kmsg.Response) {
+// Respond implements Caller.
+func (c *call) Respond(response kmsg.Response) {
 	c.response = response
 	c.done = true
 	c.changed.Notify()
 }
 
-// Refused implements Caller.
-func (c *call) Refused(code kafka.ErrorCode) {
+// Reject implements Caller.
+func (c *call) Reject(code kafka.ErrorCode) {
 	c.code = code
 	c.done = true
 	c.changed.Notify()

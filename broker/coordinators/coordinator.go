@@ -65,12 +65,12 @@ type Coordinator struct {
 // Caller receives the result of a request. Exactly one of its methods is called, once, on the
 // coordinator's shard.
 type Caller interface {
-	// Answered delivers the response.
-	Answered(response kmsg.Response)
-	// Refused fails the whole request. The code is NOT_COORDINATOR if leadership was lost,
+	// Respond delivers the response.
+	Respond(response kmsg.Response)
+	// Reject fails the whole request. The code is NOT_COORDINATOR if leadership was lost,
 	// COORDINATOR_LOAD_IN_PROGRESS while loading, COORDINATOR_NOT_AVAILABLE if the log cannot be read
 	// or a write times out, or the error from appending the records.
-	Refused(code kafka.ErrorCode)
+	Reject(code kafka.ErrorCode)
 }
 
 // Begin starts a coordinator when this shard becomes the leader of a partition. batches is shared
@@ -101,8 +101,8 @@ func (c *Coordinator) End() {
 	c.work.Notify()
 }
 
-// Refusal returns the error that new requests get, or kafka.None if they are accepted.
-func (c *Coordinator) Refusal() kafka.ErrorCode { return c.rejectCode }
+// Rejection returns the error that new requests get, or kafka.None if they are accepted.
+func (c *Coordinator) Rejection() kafka.ErrorCode { return c.rejectCode }
 
 // Machine returns the current state machine, or nil while the log is being loaded.
 func (c *Coordinator) Machine() coordinator.Machine { return c.machine }
@@ -162,7 +162,7 @@ func (c *Coordinator) AwaitLoaded(t *task.Task) bool {
 // as far as the state machine allows.
 func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller Caller) {
 	if c.rejectCode != kafka.None {
-		caller.Refused(c.rejectCode)
+		caller.Reject(c.rejectCode)
 		return
 	}
 	c.lastTicket++
@@ -179,12 +179,12 @@ func (c *Coordinator) unload(code kafka.ErrorCode) {
 	callers := c.waiting
 	c.waiting = order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])
 	for _, caller := range callers.Entries() {
-		caller.Refused(code)
+		caller.Reject(code)
 	}
 	arrived := c.arrived
 	c.arrived = requests{}
 	for _, caller := range arrived.callers {
-		caller.Refused(code)
+		caller.Reject(code)
 	}
 	jobs := c.jobs
 	c.jobs = nil

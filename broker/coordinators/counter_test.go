@@ -135,9 +135,9 @@ func (c *counter) decide(m coordinator.Moment, t coordinator.Ticket, q *counterR
 	case "add":
 		d.Write(count{name: q.name, by: q.by, total: current.total + q.by, until: m.Now.Plus(idleTime),
 			padding: strings.Repeat("x", q.bytes)})
-		d.Answer(t, &counterResponse{name: q.name, count: current.total + q.by})
+		d.Respond(t, &counterResponse{name: q.name, count: current.total + q.by})
 	case "read":
-		d.Answer(t, &counterResponse{name: q.name, count: current.total})
+		d.Respond(t, &counterResponse{name: q.name, count: current.total})
 	case "meet":
 		d.Volatile = true
 		other := c.meeting[q.name]
@@ -147,15 +147,15 @@ func (c *counter) decide(m coordinator.Moment, t coordinator.Ticket, q *counterR
 		}
 		delete(c.meeting, q.name)
 		d.Write(count{name: q.name, by: 1, total: current.total + 1, until: m.Now.Plus(idleTime)})
-		d.Answer(other, &counterResponse{name: q.name, count: current.total + 1})
-		d.Answer(t, &counterResponse{name: q.name, count: current.total + 1})
+		d.Respond(other, &counterResponse{name: q.name, count: current.total + 1})
+		d.Respond(t, &counterResponse{name: q.name, count: current.total + 1})
 	case "drop":
 		first, _, ok := c.counts.First()
 		if d.Continues = ok; ok {
 			d.Write(count{name: first, deleted: true})
 			return
 		}
-		d.Answer(t, &counterResponse{name: "all"})
+		d.Respond(t, &counterResponse{name: "all"})
 	}
 }
 

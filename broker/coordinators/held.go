@@ -69,7 +69,7 @@ func (c *Coordinator) hold(r heldResponse) {
 func (c *Coordinator) Acknowledged(int) {
 	for r := c.held.oldest(); r != nil && r.end <= c.Log.HighWatermark(); r = c.held.oldest() {
 		ready := c.held.pop()
-		ready.caller.Answered(ready.response)
+		ready.caller.Respond(ready.response)
 	}
 }
 
@@ -78,7 +78,7 @@ func (c *Coordinator) Abandoned(int) { c.failHeld(kafka.ErrNotCoordinator) }
 
 func (c *Coordinator) failHeld(code kafka.ErrorCode) {
 	for c.held.oldest() != nil {
-		c.held.pop().caller.Refused(code)
+		c.held.pop().caller.Reject(code)
 	}
 }
 
@@ -92,6 +92,6 @@ func (c *Coordinator) onWriteTimeout() {
 			c.writeTimer.Set(due)
 			return
 		}
-		c.held.pop().caller.Refused(kafka.ErrCoordinatorNotAvailable)
+		c.held.pop().caller.Reject(kafka.ErrCoordinatorNotAvailable)
 	}
 }

@@ -15,7 +15,7 @@ type job struct {
 
 // Between runs fn on the coordinator's task between two steps, and waits for it to finish. Code
 // outside the coordinator must use it to append to the partition. An error code, as in
-// Caller.Refused, means that fn did not run.
+// Caller.Reject, means that fn did not run.
 func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCode {
 	if c.rejectCode != kafka.None {
 		return c.rejectCode
@@ -39,13 +39,13 @@ func (c *Coordinator) ApplyMarker(producer kafka.ProducerID, committed bool) {
 	}
 }
 
-// Ask runs a step that is not triggered by a request, and waits until its records are appended.
-// decide returns the step's decision. Ask repeats the step while that decision has More set,
+// Execute runs a step that is not triggered by a request, and waits until its records are appended.
+// decide returns the step's decision. Execute repeats the step while that decision has More set,
 // letting requests run in between. An error code means that the work was interrupted or that the
 // last records could not be written.
 //
 // The records may exceed max.message.bytes. A step that stores new state for a client calls Fits.
-func (c *Coordinator) Ask(t *task.Task,
+func (c *Coordinator) Execute(t *task.Task,
 	decide func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
 	for more := true; more; t.Yield() {
 		rejected := c.Between(t, func(t *task.Task) {

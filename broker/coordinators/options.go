@@ -43,8 +43,8 @@ type Log interface {
 	// BatchBytesMax returns the topic's max.message.bytes, or a lower limit of the storage. Append
 	// does not enforce max.message.bytes.
 	BatchBytesMax() int
-	// AwaitRoom waits until an append of the given size is likely to find space.
-	AwaitRoom(t *task.Task, bytes int)
+	// AwaitSpace waits until an append of the given size is likely to find space.
+	AwaitSpace(t *task.Task, bytes int)
 	// Append appends a batch without waiting. Nothing is appended if code is an error, or if congested
 	// is true, which means that there is no space yet.
 	Append(b batch.Batch) (code kafka.ErrorCode, congested bool)

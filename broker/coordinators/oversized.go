@@ -103,19 +103,19 @@ func (c *Coordinator) divide(t *task.Task, from origin, records []coordinator.Re
 		}
 		return []part{{records, c.compress(t, from, records, producer, bytesMax)}}
 	}
-	room := 0 // in the last part
+	capacity := 0 // in the last part
 	for len(records) > 0 {
 		unit, count := firstUnit(machine, records)
 		atomic := records[:count]
 		records = records[count:]
 		switch bytes := measure(t, atomic, bytesMax); {
-		case bytes <= room:
+		case bytes <= capacity:
 			last := &parts[len(parts)-1]
 			last.records = last.records[:len(last.records)+count]
-			room -= bytes
+			capacity -= bytes
 		case batch.HeaderSize+bytes <= bytesMax:
 			parts = append(parts, part{records: atomic})
-			room = c.limit(min(bytesMax, splitBytesMax)) - batch.HeaderSize - bytes
+			capacity = c.limit(min(bytesMax, splitBytesMax)) - batch.HeaderSize - bytes
 		default:
 			b := c.compress(t, from, atomic, producer, bytesMax)
 			if b == nil {
@@ -123,7 +123,7 @@ func (c *Coordinator) divide(t *task.Task, from origin, records []coordinator.Re
 				return nil
 			}
 			parts = append(parts, part{atomic, b})
-			room = 0
+			capacity = 0
 		}
 	}
 	return parts
@@ -165,7 +165,7 @@ func (c *Coordinator) compress(t *task.Task, from origin, records []coordinator.
 		plainMax = math.MaxInt
 	}
 	var b batch.Batch
-	c.world.Beside(t, func() {
+	c.world.OnWorker(t, func() {
 		var private Batches
 		b = private.build(records, producer, wall, batch.Uncompressed, bytesMax)
 		if b == nil {

@@ -94,7 +94,7 @@ func (w *world) submitRandom(t *rapid.T) {
 // checkState compares the state machine with a replay of the log. It skips the check while the
 // coordinator is loading or in the middle of a step.
 func (w *world) checkState(t *rapid.T) {
-	if w.coordinator == nil || w.coordinator.Refusal() != kafka.None || w.log.congested {
+	if w.coordinator == nil || w.coordinator.Rejection() != kafka.None || w.log.congested {
 		return
 	}
 	replayed := newCounter(nil)

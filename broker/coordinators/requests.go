@@ -97,7 +97,7 @@ func (c *Coordinator) failOrDefer(from, end int, code kafka.ErrorCode) {
 		switch {
 		case caller == nil:
 		case code != kafka.None:
-			caller.Refused(code)
+			caller.Reject(code)
 		default:
 			c.waiting.Put(c.current.bodies[i].Ticket, caller)
 			if pending, ok := caller.(*call); ok {

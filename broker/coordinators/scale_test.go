@@ -106,7 +106,7 @@ func TestOversizedDecision(t *testing.T) {
 			return d
 		}
 		var code kafka.ErrorCode
-		w.loop.Spawn("ask", func(t *task.Task) { code = w.coordinator.Ask(t, decide) })
+		w.loop.Spawn("ask", func(t *task.Task) { code = w.coordinator.Execute(t, decide) })
 		w.settle()
 		var batches []int
 		for _, b := range w.log.batches {

@@ -34,8 +34,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// forget starts a background job that deletes all counts once the coordinator is loaded.
-func (w *world) forget() {
+// deleteAll starts a background job that deletes all counts once the coordinator is loaded.
+func (w *world) deleteAll() {
 	c := w.coordinator
 	if c == nil {
 		return
@@ -45,7 +45,7 @@ func (w *world) forget() {
 			w.printf("forget: it has ended")
 			return
 		}
-		w.printf("forget: %v", c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment,
+		w.printf("forget: %v", c.Execute(t, func(machine coordinator.Machine, m coordinator.Moment,
 		) coordinator.Decision {
 			return machine.(*counter).deleteOne(m)
 		}))
@@ -71,13 +71,13 @@ func (w *world) execute(c *script.Command) {
 		w.log.congested = true
 	case "flowing":
 		w.log.congested = false
-		w.log.room.Broadcast()
+		w.log.capacity.Broadcast()
 	case "unreadable", "readable":
 		w.log.unreadable = c.Name == "unreadable"
 	case "pass":
 		w.pass(c.Duration(0))
 	case "forget":
-		w.forget()
+		w.deleteAll()
 	default:
 		line := c.Name + " " + strings.Join(c.Rest(), " ")
 		for _, request := range strings.Split(line, " | ") {

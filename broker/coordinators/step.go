@@ -53,12 +53,12 @@ func (c *Coordinator) execute(t *task.Task, from origin,
 		code = c.write(t, from, d.Records, d.Producer)
 	}
 	if code == kafka.None {
-		c.respond(d.Answers)
+		c.respond(d.Responses)
 		return kafka.None
 	}
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		if caller := c.takeCaller(a.Ticket); caller != nil { // nil if End has already failed the request
-			caller.Refused(code)
+			caller.Reject(code)
 		}
 	}
 	if d.Volatile && !c.ended {
@@ -106,7 +106,7 @@ func (c *Coordinator) apply(t *task.Task, records []coordinator.Record,
 }
 
 // respond sends responses as soon as all applied records are durable.
-func (c *Coordinator) respond(responses []coordinator.Answer) {
+func (c *Coordinator) respond(responses []coordinator.Response) {
 	if len(responses) == 0 {
 		return
 	}
@@ -116,7 +116,7 @@ func (c *Coordinator) respond(responses []coordinator.Answer) {
 		caller := c.takeCaller(a.Ticket)
 		assert.That(caller != nil, "a request gets one response")
 		if durable {
-			caller.Answered(a.Response)
+			caller.Respond(a.Response)
 		} else {
 			c.hold(heldResponse{end, c.world.Loop.Now(), caller, a.Response})
 		}

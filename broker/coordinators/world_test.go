@@ -37,7 +37,7 @@ func newWorld(t rapid.TB) *world {
 	w := &world{t: t, loop: task.NewLoop(1), waiting: map[int]*caller{}}
 	w.log = &partitionLog{world: w, bytesMax: 1000, latest: map[string]int{}}
 	w.env = &env.World{Loop: w.loop, Clock: w, Trace: w, Verifies: true}
-	w.env.Beside = func(_ *task.Task, work func()) { work() }
+	w.env.OnWorker = func(_ *task.Task, work func()) { work() }
 	return w
 }
 
@@ -102,7 +102,7 @@ func (w *world) submit(q *counterRequest) {
 	c := &caller{world: w, number: w.submitted, request: q}
 	w.waiting[c.number] = c
 	if w.coordinator == nil {
-		c.Refused(kafka.ErrNotCoordinator)
+		c.Reject(kafka.ErrNotCoordinator)
 		return
 	}
 	w.coordinator.Submit(coordinator.Client{}, q, c)
@@ -115,8 +115,8 @@ type caller struct {
 	request *counterRequest
 }
 
-// Answered implements Caller. It checks that the returned count is durable in the log.
-func (c *caller) Answered(response kmsg.Response) {
+// Respond implements Caller. It checks that the returned count is durable in the log.
+func (c *caller) Respond(response kmsg.Response) {
 	c.end()
 	result := response.(*counterResponse)
 	c.world.printf("answer: #%d %s=%d", c.number, result.name, result.count)
@@ -125,8 +125,8 @@ func (c *caller) Answered(response kmsg.Response) {
 	}
 }
 
-// Refused implements Caller.
-func (c *caller) Refused(code kafka.ErrorCode) {
+// Reject implements Caller.
+func (c *caller) Reject(code kafka.ErrorCode) {
 	c.end()
 	c.world.printf("answer: #%d %v", c.number, code)
 }
@@ -149,7 +149,7 @@ type partitionLog struct {
 	latest map[string]int
 	// full makes appends fail, congested makes them block, and unreadable makes reads fail.
 	full, congested, unreadable bool
-	room                        task.Signal
+	capacity                    task.Signal
 }
 
 type ackWaiter struct {
@@ -175,9 +175,9 @@ func (l *partitionLog) AwaitHighWatermark(offset kafka.Offset, waiter replica.Ac
 	l.waiters = append(l.waiters, ackWaiter{offset, waiter, tag})
 }
 
-func (l *partitionLog) AwaitRoom(t *task.Task, _ int) {
+func (l *partitionLog) AwaitSpace(t *task.Task, _ int) {
 	for l.congested {
-		_ = l.room.Wait(t, kafka.Never, "room") // cannot fail without a deadline
+		_ = l.capacity.Wait(t, kafka.Never, "room") // cannot fail without a deadline
 	}
 }
 

@@ -56,24 +56,24 @@ func TestResponseIncludesOnlyChangedPartitions(t *testing.T) {
 		c.Want(s, key(p), fetchsession.Wanted{})
 	}
 	first := s.First()
-	check := func(a fetchsession.Answered, want bool, step string) {
+	check := func(a fetchsession.Result, want bool, step string) {
 		t.Helper()
-		if got := s.Tell(first, a); got != want {
+		if got := s.Report(first, a); got != want {
 			t.Errorf("%s: included %v", step, got)
 		}
 	}
-	at := func(highWatermark kafka.Offset) fetchsession.Answered {
-		return fetchsession.Answered{HighWatermark: highWatermark}
+	at := func(highWatermark kafka.Offset) fetchsession.Result {
+		return fetchsession.Result{HighWatermark: highWatermark}
 	}
 	check(at(5), true, "the first response")
 	check(at(5), false, "nothing new")
 	check(at(6), true, "the high watermark moved")
-	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "the log start moved")
-	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Always: true}, true, "forced")
-	check(fetchsession.Answered{Error: kafka.ErrOffsetOutOfRange, HighWatermark: 6,
+	check(fetchsession.Result{HighWatermark: 6, LogStartOffset: 2}, true, "the log start moved")
+	check(fetchsession.Result{HighWatermark: 6, LogStartOffset: 2, Always: true}, true, "forced")
+	check(fetchsession.Result{Error: kafka.ErrOffsetOutOfRange, HighWatermark: 6,
 		LogStartOffset: 2}, true, "an error")
-	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "after an error")
-	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Bytes: 9}, true, "records")
+	check(fetchsession.Result{HighWatermark: 6, LogStartOffset: 2}, true, "after an error")
+	check(fetchsession.Result{HighWatermark: 6, LogStartOffset: 2, Bytes: 9}, true, "records")
 	if got := order(s); got[0] != 1 || got[2] != 0 {
 		t.Errorf("a partition that was served goes to the end: %v", got)
 	}

@@ -167,8 +167,8 @@ func (s *Session) unlink(p *Partition) {
 	p.prev, p.next = nil, nil
 }
 
-// Answered is the fetch result of one partition.
-type Answered struct {
+// Result is the fetch result of one partition.
+type Result struct {
 	Error          kafka.ErrorCode
 	HighWatermark  kafka.Offset
 	LogStartOffset kafka.Offset
@@ -178,12 +178,12 @@ type Answered struct {
 	Always bool
 }
 
-// Tell reports whether an incremental response must include the partition, and records the offsets
+// Report reports whether an incremental response must include the partition, and records the offsets
 // sent. A partition that returned records moves to the end of the list, so that a byte limit cannot
 // starve the others.
 //
 // Source: Kafka, FetchSession.CachedPartition.maybeUpdateResponseData.
-func (s *Session) Tell(p *Partition, a Answered) (include bool) {
+func (s *Session) Report(p *Partition, a Result) (include bool) {
 	assert.That(p.session == s, "the partition belongs to the session")
 	include = a.Always || a.Bytes > 0 ||
 		a.HighWatermark != p.highWatermark || a.LogStartOffset != p.logStartOffset

@@ -56,7 +56,7 @@ func (l *Log) appendInParts(m *Manifest, encoded []byte) (won bool, err error) {
 func (l *Log) readParts(value []byte) (*Manifest, error) {
 	var x index
 	if json.Unmarshal(value, &x) != nil || len(x.Parts) == 0 {
-		return nil, l.damaged(x)
+		return nil, l.corrupt(x)
 	}
 	var compressed []byte
 	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: x.Parts[0], End: x.Revision}}
@@ -70,18 +70,18 @@ func (l *Log) readParts(value []byte) (*Manifest, error) {
 		return nil, err
 	}
 	if size, _ := s2.DecodedLen(compressed); size > manifestBytesMax {
-		return nil, l.damaged(x)
+		return nil, l.corrupt(x)
 	}
 	encoded, err := s2.Decode(nil, compressed)
 	m := decode(encoded)
 	if err != nil || m == nil {
-		return nil, l.damaged(x)
+		return nil, l.corrupt(x)
 	}
 	m.Revision = x.Revision
 	return m, nil
 }
 
-func (l *Log) damaged(x index) error {
+func (l *Log) corrupt(x index) error {
 	return fmt.Errorf("%w: topic %q lacks parts of revision %d; stop all instances and delete the "+
 		"topic, and the next start records the topology again",
 		ErrFormat, l.partition().Topic, x.Revision)

@@ -82,7 +82,7 @@ func transactional(offset kafka.Offset, producer kafka.ProducerID) *batch.Builde
 
 func marker(offset kafka.Offset, producer kafka.ProducerID, kind batch.ControlType) batch.Batch {
 	b := batch.NewBuilder().At(offset, 0).Control().Transactional().Producer(producer, 0, 0)
-	b.AppendControl(0, kind, batch.EndMarker{}.Append(nil))
+	b.AppendControl(0, kind, batch.TransactionMarker{}.Append(nil))
 	return b.Build()
 }
 

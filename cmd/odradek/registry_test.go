@@ -155,7 +155,7 @@ func TestOnlyTheEmbeddedRegistryAuthenticatesAsTheNode(t *testing.T) {
 	}
 }
 
-func TestRegistryRefusesToStart(t *testing.T) {
+func TestRegistryFailsToStart(t *testing.T) {
 	const serve = "serve --log.dirs DIR --listeners PLAINTEXT://127.0.0.1:0 "
 	alone := "registry -b " + loopback.MustFreeAddress(t) + " --listen "
 	password := filepath.Join(t.TempDir(), "password")

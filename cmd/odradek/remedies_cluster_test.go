@@ -244,7 +244,7 @@ func TestRemedyForChangedStaticVoters(t *testing.T) {
 	b := startTestBroker(t, flags("1@"+address)...)
 	b.mustRunAll(t, "topics create a")
 	b.stop(t)
-	message := refusedStart(t, b.dir, flags("1@"+address+",2@"+loopback.MustFreeAddress(t))...)
+	message := failedStart(t, b.dir, flags("1@"+address+",2@"+loopback.MustFreeAddress(t))...)
 
 	b = startTestBrokerAt(t, b.dir, b.address, flags("1@"+address)...)
 	b.runAdvised(t, message, "features upgrade")

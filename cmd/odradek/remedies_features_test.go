@@ -29,7 +29,7 @@ func TestRemedyForAFeatureOfALaterVersion(t *testing.T) {
 	b.stop(t)
 	enabled := record.FeatureLevelRecord{Name: "later.version", Level: 1}
 	appendMetadata(t, b.dir, &enabled)
-	message := refusedStart(t, b.dir)
+	message := failedStart(t, b.dir)
 
 	later := startLaterController(t, enabled)
 	(&testBroker{address: later.Addr().String()}).runAdvised(t, message, "features downgrade")

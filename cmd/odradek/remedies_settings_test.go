@@ -15,8 +15,8 @@ import (
 	"odradek/netio/loopback"
 )
 
-// refusedStart returns the output of a node that must fail to start.
-func refusedStart(t *testing.T, dirs string, flags ...string) string {
+// failedStart returns the output of a node that must fail to start.
+func failedStart(t *testing.T, dirs string, flags ...string) string {
 	t.Helper()
 	b := startCommand(t, slices.Concat([]string{"serve", "--listeners", "PLAINTEXT://127.0.0.1:0",
 		"--log.dirs", dirs, "--shards", "1"}, flags)...)
@@ -82,7 +82,7 @@ func TestRemediesForEmptyDirectories(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
 	manual := "--" + config.AutoInitLogDirs + "=false"
 	offline := &testBroker{address: loopback.MustFreeAddress(t)}
-	offline.runAdvised(t, refusedStart(t, first, manual), "init")
+	offline.runAdvised(t, failedStart(t, first, manual), "init")
 	startTestBrokerAt(t, first, "127.0.0.1:0", manual).stop(t)
 
 	both := first + "," + second
@@ -116,7 +116,7 @@ func TestRemedyForAListenerWithoutACertificate(t *testing.T) {
 	data, dir := t.TempDir(), filepath.Join(t.TempDir(), "demo")
 	listeners := []string{"--listeners", "SSL://127.0.0.1:0", "--advertised.listeners", ""}
 	offline := &testBroker{address: loopback.MustFreeAddress(t)}
-	offline.runAdvised(t, refusedStart(t, data, listeners...), "security try", "DIR", dir)
+	offline.runAdvised(t, failedStart(t, data, listeners...), "security try", "DIR", dir)
 
 	b := startCommand(t, append([]string{"serve", "--config", dir + "/server.properties",
 		"--log.dirs", data, "--shards", "1"}, listeners...)...)

@@ -80,7 +80,7 @@ against any Kafka-compatible broker.
 // addCommands registers the commands.
 func addCommands(root *cobra.Command, c *cli.Console) {
 	cli.Group(root,
-		inGroup(groupBroker, serve.Command(c, servers.BesideNode(c))),
+		inGroup(groupBroker, serve.Command(c, servers.NodeServers(c))),
 		inGroup(groupBroker, serve.InitCommand(c)),
 		inGroup(groupBroker, cluster.KubernetesCommand(c)),
 		inGroup(groupBroker, servers.ConsoleCommand(c)),

@@ -43,8 +43,8 @@ func (c *cluster) TransactionalID(ctx context.Context, producer int64) (string, 
 	return id, nil
 }
 
-// ForgetProducers empties the cache, so that a new permission takes effect.
-func (c *cluster) ForgetProducers() {
+// ClearProducers empties the cache, so that a new permission takes effect.
+func (c *cluster) ClearProducers() {
 	c.producers.Lock()
 	defer c.producers.Unlock()
 	c.producers.ids = nil

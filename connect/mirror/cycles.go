@@ -45,7 +45,7 @@ func (s *source) classify(ctx context.Context, r *run) (err error) {
 		MayHaveWorkers: func(group string) (bool, error) { return s.source.MayHaveWorkers(ctx, group) },
 	})
 	if _, unknown := errors.AsType[unidentifiedError](err); unknown {
-		s.source.ForgetProducers()
+		s.source.ClearProducers()
 		return fmt.Errorf("%w; grant Describe on the source's transactional IDs, or set %s to %s for a "+
 			"mirror or to %s for an application", err, unidentifiedSetting, policySkip, policyForward)
 	}

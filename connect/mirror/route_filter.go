@@ -110,7 +110,7 @@ func (f *routeFilter) Classify(
 		case p.departed:
 			suspects = append(slices.Grow(suspects, len(records)-i), suspect{p.departure, &verdicts[i]})
 		case p.bareOrigin > 0:
-			if verdicts[i], err = f.judgeOrigins(r, p.origins, evidence); err != nil {
+			if verdicts[i], err = f.classifyByOrigins(r, p.origins, evidence); err != nil {
 				return nil, err
 			}
 		}

@@ -12,9 +12,9 @@ import (
 // follows it is one of the target's. Version 0.3, and version 0.5 with a routing transform, name no
 // log. The ID is then trusted, unless the source has it too.
 
-// judgeOrigins classifies a copy that no hop from the target partition describes. origins counts
+// classifyByOrigins classifies a copy that no hop from the target partition describes. origins counts
 // its origin headers.
-func (f *routeFilter) judgeOrigins(
+func (f *routeFilter) classifyByOrigins(
 	r *kgo.Record, origins int, evidence routeEvidence,
 ) (routeVerdict, error) {
 	byIDAlone := false
@@ -47,11 +47,11 @@ func (f *routeFilter) judgeOrigins(
 	if !byIDAlone {
 		return verdictCopy, nil
 	}
-	return f.judgeByID(r, evidence)
+	return f.classifyByID(r, evidence)
 }
 
-// judgeByID classifies a copy of which only a cluster ID suggests that the target has had it.
-func (f *routeFilter) judgeByID(r *kgo.Record, evidence routeEvidence) (routeVerdict, error) {
+// classifyByID classifies a copy of which only a cluster ID suggests that the target has had it.
+func (f *routeFilter) classifyByID(r *kgo.Record, evidence routeEvidence) (routeVerdict, error) {
 	switch {
 	case !f.SharedID, f.Unidentified == policySkip:
 		evidence.WarnOfTrust()

@@ -30,7 +30,7 @@ func TestOnlyMovedTasksRestart(t *testing.T) {
 	f.equal(f.opened.Load(), 4+2+2)
 }
 
-func TestAWorkerThatIsCutOffLosesItsTasks(t *testing.T) {
+func TestAnIsolatedWorkerLosesItsTasks(t *testing.T) {
 	suite.LongOnly(t)
 	f := newFixture(t)
 	var network link

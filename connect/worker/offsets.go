@@ -75,8 +75,8 @@ func (o operations) changeOffsets(
 		}
 		// A source without a ledger has only its active topics to accept a recreated one with.
 		current, err := o.parse(found.Config)
-		forget := reset || err == nil && current.ChecksOutput()
-		return c.store.ChangeOffsets(name, forget, func(spec herder.Spec) ([]herder.Write, error) {
+		discard := reset || err == nil && current.ChecksOutput()
+		return c.store.ChangeOffsets(name, discard, func(spec herder.Spec) ([]herder.Write, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
 				return nil, err

@@ -63,8 +63,8 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 		return err
 	}
 	defer c.close()
-	forget := changes == nil || t.ChecksOutput()
-	return c.store.ChangeOffsets(t.Name, forget, func(herder.Spec) ([]herder.Write, error) {
+	discard := changes == nil || t.ChecksOutput()
+	return c.store.ChangeOffsets(t.Name, discard, func(herder.Spec) ([]herder.Write, error) {
 		if t.stored.Source {
 			return t.worker.sourceOffsetWrites(c, t.parsed, changes)
 		}

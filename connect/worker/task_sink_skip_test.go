@@ -120,8 +120,8 @@ func TestNewSinkStartsAfterWhatExpiredBeforeItOpened(t *testing.T) {
 func TestTargetWithoutItsOffsetCountsALossWithEarliest(t *testing.T) {
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	const earliest = "consumer.override.auto.offset.reset=earliest"
-	forget := func(o *connect.SinkOffset) { o.Offset = connect.NoOffset }
-	plugin, _ := hookSink{resume: forget}.plugin()
+	discard := func(o *connect.SinkOffset) { o.Offset = connect.NoOffset }
+	plugin, _ := hookSink{resume: discard}.plugin()
 	f.produce("in", 0, "0", "1")
 	f.runTo(2, plugin, earliest)
 	f.deleteRecords(0, 1)

@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/order"
 	"odradek/core/protocol/wiretag"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // UsageBytesMax limits each size, so that sums and percentages do not overflow. Some file systems
@@ -78,7 +78,7 @@ func (r *UsageReport) IndexOf(id record.UUID) int {
 
 // Write adds the report to a request.
 func (r *UsageReport) Write(q *kmsg.AssignReplicasToDirsRequest) {
-	c := schema.Writer(nil)
+	c := fields.Writer(nil)
 	r.fields(&c)
 	q.UnknownTags.Set(wiretag.Usage, c.Bytes())
 }
@@ -92,7 +92,7 @@ func UsageEntries(q *kmsg.AssignReplicasToDirsRequest) (count int, present bool)
 // ReadUsage returns the report in a request, or nil if it is absent or invalid.
 func ReadUsage(q *kmsg.AssignReplicasToDirsRequest) *UsageReport {
 	encoded, _ := wiretag.Read(&q.UnknownTags, wiretag.Usage)
-	c := schema.Reader(encoded)
+	c := fields.Reader(encoded)
 	r := &UsageReport{}
 	r.fields(&c)
 	if c.Err() != nil || !r.isValid() {
@@ -122,24 +122,24 @@ func (r *UsageReport) isValid() bool {
 const encodedDirBytes, encodedPartitionBytes, encodedReplicaBytes = 41, 20, 40
 
 // fields reads or writes the report. A later version may append fields.
-func (r *UsageReport) fields(c *schema.Coder) {
-	schema.Array(c, &r.Dirs, encodedDirBytes, func(c *schema.Coder, d *DirUsage) {
-		schema.UUID(c, &d.ID)
+func (r *UsageReport) fields(c *fields.Coder) {
+	fields.Array(c, &r.Dirs, encodedDirBytes, func(c *fields.Coder, d *DirUsage) {
+		fields.UUID(c, &d.ID)
 		c.Text(&d.Path)
-		schema.Int64(c, &d.TotalBytes)
-		schema.Int64(c, &d.UsedBytes)
-		schema.Int64(c, &d.RemovingBytes)
+		fields.Int64(c, &d.TotalBytes)
+		fields.Int64(c, &d.UsedBytes)
+		fields.Int64(c, &d.RemovingBytes)
 	})
-	schema.Array(c, &r.Replicas, encodedReplicaBytes, func(c *schema.Coder, entry *ReplicaUsage) {
+	fields.Array(c, &r.Replicas, encodedReplicaBytes, func(c *fields.Coder, entry *ReplicaUsage) {
 		partitionFields(c, &entry.Partition)
-		schema.Int32(c, &entry.Dir)
-		schema.Int64(c, &entry.Bytes)
-		schema.Int64(c, &entry.FutureBytes)
+		fields.Int32(c, &entry.Dir)
+		fields.Int64(c, &entry.Bytes)
+		fields.Int64(c, &entry.FutureBytes)
 	})
-	schema.Array(c, &r.Manual, encodedPartitionBytes, partitionFields)
+	fields.Array(c, &r.Manual, encodedPartitionBytes, partitionFields)
 }
 
-func partitionFields(c *schema.Coder, id *kafka.TopicPartition) {
-	schema.UUID(c, &id.Topic)
-	schema.Int32(c, &id.Partition)
+func partitionFields(c *fields.Coder, id *kafka.TopicPartition) {
+	fields.UUID(c, &id.Topic)
+	fields.Int32(c, &id.Partition)
 }

@@ -74,7 +74,7 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 	var digest [sha256.Size]byte
 	view := controller.ViewOf(m.Context).At(img)
 	stored := m.inventory(img)
-	m.World.Beside(t, func() {
+	m.World.OnWorker(t, func() {
 		backup, secrets = collect(view, stored)
 		text, err := json.Marshal([]any{backup, secrets})
 		assert.That(err == nil, "a backup has only plain fields")
@@ -141,7 +141,7 @@ func (m *term) seal(t *task.Task, view controller.View, backup *remote.Backup,
 	sealer := m.backup.sealer
 	salt := binary.BigEndian.AppendUint64([]byte(m.ClusterID), m.bucket.Random.Uint64())
 	iterations := m.World.Limit("iterations of the backup's key", 1, remote.SealIterations)
-	m.World.Beside(t, func() {
+	m.World.OnWorker(t, func() {
 		if sealer == nil {
 			sealer, err = remote.NewSealer(passphrase, salt, iterations)
 		}

@@ -54,7 +54,7 @@ func (m *term) visit(t *task.Task, d *directory, r *round) {
 		err = cmp.Or(m.freeSpace(t, d), err)
 	}
 	if m.note(&d.failure, err); err != nil {
-		if _, refused := errors.AsType[*refusal](err); !refused {
+		if _, rejected := errors.AsType[*rejection](err); !rejected {
 			d.read, d.written = false, false
 		}
 		d.due = d.failure.retryAt
@@ -108,7 +108,7 @@ func (m *term) update(t *task.Task, d *directory, r *round) error {
 }
 
 func occupied(name string, d *directory) error {
-	return &refusal{"a restored topic has taken over a topic's directory, so nothing is uploaded",
+	return &rejection{"a restored topic has taken over a topic's directory, so nothing is uploaded",
 		fmt.Sprintf("the directory %s of topic %s belongs to the topic with ID %s", d.prefix, name,
 			kafka.TopicID(d.topic.ID)),
 		"this is permanent, and the restored topic lacks the records that were not uploaded: copy " +
@@ -151,7 +151,7 @@ func (m *term) laterGeneration(t *task.Task, d *directory) error {
 		m.highest = max(m.highest, d.topic.Generation) // an earlier term wrote it
 		return errOutdated
 	}
-	return &refusal{"a later owner has taken over a topic's directory, so nothing is uploaded",
+	return &rejection{"a later owner has taken over a topic's directory, so nothing is uploaded",
 		fmt.Sprintf("%s has generation %d, but the bucket has generation %d", remote.TopicKey(d.prefix),
 			d.topic.Generation, m.owner.Generation),
 		"if no other cluster uses the prefix, take over with `odradek remote claim`"}

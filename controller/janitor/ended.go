@@ -23,9 +23,9 @@ func endedTopics(img *image.Image) (ids []kafka.TopicID) {
 	return ids
 }
 
-// forgetEnded removes the topics that need no proof of their end any more from the list. It returns
+// removeEnded removes the topics that need no proof of their end any more from the list. It returns
 // when to retry.
-func (m *term) forgetEnded(t *task.Task) (due kafka.Instant) {
+func (m *term) removeEnded(t *task.Task) (due kafka.Instant) {
 	img := m.image()
 	if img == nil || !slices.ContainsFunc(endedTopics(img),
 		func(id kafka.TopicID) bool { return !m.awaitsMark(img, id) }) {

@@ -21,10 +21,10 @@ var (
 	errOutdated = errors.New("the controller's view of the bucket is outdated")
 )
 
-// refusal is a state of the bucket that only an operator can resolve.
-type refusal struct{ message, cause, remedy string }
+// rejection is a state of the bucket that only an operator can resolve.
+type rejection struct{ message, cause, remedy string }
 
-func (r *refusal) Error() string { return r.cause }
+func (r *rejection) Error() string { return r.cause }
 
 // failure is the latest error of a piece of work, and its backoff. The zero value is a success.
 type failure struct {
@@ -35,8 +35,8 @@ type failure struct {
 
 // blocks reports whether the work must wait. A metadata change may have resolved a refusal.
 func (f *failure) blocks(now kafka.Instant, changed bool) bool {
-	_, refused := errors.AsType[*refusal](f.err)
-	return now < f.retryAt && !(refused && changed)
+	_, rejected := errors.AsType[*rejection](f.err)
+	return now < f.retryAt && !(rejected && changed)
 }
 
 // isFault is false for the errors of a race, which the next attempt resolves.
@@ -63,7 +63,7 @@ func (m *term) note(f *failure, err error) {
 	}
 	message, remedy := explain(err)
 	key, log := message, m.World.Log.Error
-	if r, refused := errors.AsType[*refusal](err); refused {
+	if r, rejected := errors.AsType[*rejection](err); rejected {
 		key = r.cause
 	} else if remote.IsOutage(err) {
 		log = m.World.Log.Warn
@@ -75,9 +75,9 @@ func (m *term) note(f *failure, err error) {
 }
 
 func explain(err error) (message, remedy string) {
-	r, refused := errors.AsType[*refusal](err)
+	r, rejected := errors.AsType[*rejection](err)
 	switch {
-	case refused:
+	case rejected:
 		return r.message, r.remedy
 	case errors.Is(err, remote.ErrNoConditions):
 		return "remote storage does not support conditional writes, so nothing is uploaded",

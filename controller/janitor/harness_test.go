@@ -221,8 +221,8 @@ func (s *site) start(h history, settings ...config.Entry) *node {
 		s.t.Fatal(err)
 	}
 	ctx, err := shard.NewContext(&env.World{Loop: s.loop, Clock: s, Random: s, Shards: s,
-		Beside: func(_ *task.Task, work func()) { work() },
-		Lower:  func(_ string, lowest, _ int) int { return lowest },
+		OnWorker: func(_ *task.Task, work func()) { work() },
+		Lower:    func(_ string, lowest, _ int) int { return lowest },
 		Log: func(_ env.Level, message string, attrs ...any) {
 			n.logs = append(n.logs, fmt.Sprint(message, attrs))
 		},

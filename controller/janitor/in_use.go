@@ -82,7 +82,7 @@ func (m *term) checkMoved(t *task.Task, img *image.Image) error {
 
 func (m *term) wrongStore(img *image.Image) error {
 	m.owns = false
-	return &refusal{"remote storage is not the store that this cluster uses, so nothing is uploaded",
+	return &rejection{"remote storage is not the store that this cluster uses, so nothing is uploaded",
 		fmt.Sprintf("%s has none of the tiered topics, which the cluster has stored in %s", m.url(),
 			storeInUse(img)),
 		"correct " + config.RemoteStorageURL + " or the S3 endpoint, mount the volume, or copy the " +

@@ -77,7 +77,7 @@ func TestStoreIsRecordedWhileATopicIsTiered(t *testing.T) {
 	n.expectIdle()
 }
 
-func TestAnotherStoreIsRefusedUntilTheOperatorStartsOver(t *testing.T) {
+func TestAnotherStoreIsRejectedUntilTheOperatorStartsOver(t *testing.T) {
 	for name, fill := range map[string]func(n *node, former func()){
 		"empty":                     func(*node, func()) {},
 		"once used by this cluster": func(_ *node, former func()) { former() },

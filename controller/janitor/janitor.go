@@ -238,7 +238,7 @@ func (m *term) pass(t *task.Task) (due kafka.Instant) {
 	if m.note(&m.failure, err); err != nil {
 		return m.failure.retryAt
 	}
-	due = min(m.visitAll(t, changed), m.forgetEnded(t), m.updateBackup(t), m.deleteOldBackups(t))
+	due = min(m.visitAll(t, changed), m.removeEnded(t), m.updateBackup(t), m.deleteOldBackups(t))
 	if len(m.logged) > 0 && !m.isFailing() && m.image() != nil {
 		clear(m.logged)
 		m.World.Log.Info("the controller can maintain remote storage again")

@@ -98,7 +98,7 @@ func TestRestoreIntoAnEmptyCluster(t *testing.T) {
 }
 
 func TestLostChangesStartANewGeneration(t *testing.T) {
-	for name, damage := range map[string]func(backup *node){
+	for name, corrupt := range map[string]func(backup *node){
 		"restored backup": func(*node) {},
 		"lost voters":     func(n *node) { n.epoch += 2 * quorum.GenerationGap },
 		"backup that has overtaken the bucket": func(n *node) {
@@ -117,7 +117,7 @@ func TestLostChangesStartANewGeneration(t *testing.T) {
 			createdLater := n.filled("created later")
 			n.stopped = true
 			n.run(time.Second)
-			damage(backup)
+			corrupt(backup)
 			n = n.start(backup.history)
 			n.run(3 * grace)
 			n.expect(known, remote.Live, 2, 5)

@@ -64,7 +64,7 @@ func (q *Quorum) logRejected(leader kafka.BrokerID, reason any) {
 
 // checkBatches validates fetched batches before any of them is appended. The metadata log has no
 // gaps and no producers.
-func checkBatches(request raft.Request, response *raft.Answer) error {
+func checkBatches(request raft.Request, response *raft.Response) error {
 	fetch, is := request.(*raft.Fetch)
 	if !is {
 		return nil

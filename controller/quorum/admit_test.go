@@ -21,7 +21,7 @@ func TestFetchedBatchesAreValidated(t *testing.T) {
 		b := batch.NewBuilder().Control()
 		b.Append(1, record.AppendControlKey(nil, &record.Voters{}), c.value)
 		err := checkBatches(&raft.Fetch{Last: raft.Position{End: 5}},
-			&raft.Answer{Records: b.At(c.base, 1).Build(), Batches: make([]raft.Position, 1)})
+			&raft.Response{Records: b.At(c.base, 1).Build(), Batches: make([]raft.Position, 1)})
 		if (err == nil) != (name == "valid") {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -60,7 +60,7 @@ type conflictPeriod struct{ first, last kafka.Instant }
 
 // exchangeChecked is like exchangeWithin, but fails if the peer has another history.
 func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
-	deadline kafka.Instant) (*raft.Answer, error) {
+	deadline kafka.Instant) (*raft.Response, error) {
 	h, ok := q.Machine.(lineageMachine)
 	if !ok {
 		return q.exchangeWithin(t, to, e, deadline)
@@ -77,7 +77,7 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 		}
 	}
 	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(t, h, e.To) {
-		return &raft.Answer{Epoch: p.epoch, Leader: p.leader}, nil
+		return &raft.Response{Epoch: p.epoch, Leader: p.leader}, nil
 	}
 	response, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
 	switch {

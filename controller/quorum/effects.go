@@ -28,7 +28,7 @@ func (q *Quorum) execute(t *task.Task, effect raft.Effect) error {
 		q.events.Put(raft.Flushed{})
 	case *raft.Store:
 		q.keepAlive()
-		return q.store(t, e.Answer)
+		return q.store(t, e.Response)
 	case *raft.Install:
 		return q.install(t, e)
 	case *raft.Send:
@@ -36,7 +36,7 @@ func (q *Quorum) execute(t *task.Task, effect raft.Effect) error {
 	case *raft.Reply:
 		if pending := q.pending[e.Tag]; pending != nil {
 			delete(q.pending, e.Tag)
-			pending.response.Resolve(e.Answer, nil)
+			pending.response.Resolve(e.Response, nil)
 		}
 	case *raft.Lead:
 		q.Log.BeginEpoch(e.Epoch)
@@ -61,7 +61,7 @@ func (q *Quorum) execute(t *task.Task, effect raft.Effect) error {
 }
 
 // store appends the batches of a Fetch response to the log.
-func (q *Quorum) store(t *task.Task, response *raft.Answer) error {
+func (q *Quorum) store(t *task.Task, response *raft.Response) error {
 	rest := response.Records
 	for range response.Batches {
 		var b batch.Batch
@@ -121,6 +121,6 @@ func (q *Quorum) send(e *raft.Send) {
 				Refused: errors.Is(err, env.ErrRefused)})
 			return
 		}
-		q.events.Put(&raft.Answered{From: e.To, Request: e.Request, Answer: response})
+		q.events.Put(&raft.ResponseReceived{From: e.To, Request: e.Request, Response: response})
 	})
 }

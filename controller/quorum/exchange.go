@@ -33,21 +33,21 @@ var errUnexpectedResponse = errors.New("the response does not match the request"
 
 // exchange sends a request to another node and converts its response.
 func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline kafka.Instant) (
-	*raft.Answer, error) {
+	*raft.Response, error) {
 	request := q.message(e.To, e.Request)
 	if fetch, is := request.(*kmsg.FetchRequest); is {
 		fetch.MaxBytes = int32(to.ResponseBytes(int(fetch.MaxBytes)))
 		fetch.Topics[0].Partitions[0].PartitionMaxBytes = fetch.MaxBytes
 	}
 	q.expireProbe(e.To, to)
-	response, err := to.Ask(t, request, deadline)
+	response, err := to.Request(t, request, deadline)
 	if vote, is := e.Request.(*raft.Vote); is && vote.Pre && errors.Is(err, peer.ErrUnsupported) {
 		return q.emulatePreVote(t, to, e.To, vote, deadline)
 	}
 	if err != nil {
 		return nil, err
 	}
-	result := &raft.Answer{Epoch: kafka.NoLeaderEpoch, Leader: kafka.NoBroker}
+	result := &raft.Response{Epoch: kafka.NoLeaderEpoch, Leader: kafka.NoBroker}
 	switch r := response.(type) {
 	case *kmsg.VoteResponse:
 		result.Code = kafka.ErrorCode(r.ErrorCode)
@@ -105,7 +105,7 @@ func leaderEpochIn(r *kmsg.FetchResponse) kafka.LeaderEpoch {
 	return kafka.LeaderEpoch(r.Topics[0].Partitions[0].CurrentLeader.LeaderEpoch)
 }
 
-func fill(result *raft.Answer, code int16, leader, epoch int32) {
+func fill(result *raft.Response, code int16, leader, epoch int32) {
 	if result.Code == kafka.None {
 		result.Code = kafka.ErrorCode(code)
 	}
@@ -114,7 +114,7 @@ func fill(result *raft.Answer, code int16, leader, epoch int32) {
 
 // parseFetched converts a partition of a Fetch response. It validates each batch, so that data
 // corrupted in transit never enters the log.
-func parseFetched(result *raft.Answer, p *kmsg.FetchResponseTopicPartition) error {
+func parseFetched(result *raft.Response, p *kmsg.FetchResponseTopicPartition) error {
 	fill(result, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
 	result.HighWatermark = kafka.Offset(p.HighWatermark)
 	if p.DivergingEpoch.Epoch >= 0 {
@@ -257,7 +257,7 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		topic.Partitions = append(topic.Partitions, p)
 		m.Topics = append(m.Topics, topic)
 		q.expireProbe(e.Leader, from)
-		response, err := from.Ask(t, m, t.Now().Plus(kafka.Milliseconds(q.Cluster.FetchMs)))
+		response, err := from.Request(t, m, t.Now().Plus(kafka.Milliseconds(q.Cluster.FetchMs)))
 		if err != nil {
 			return nil, err
 		}

@@ -87,7 +87,7 @@ var errOtherQuorum = errors.New("the peer belongs to another quorum")
 
 // exchangeWithin is like exchange, but fails if the peer belongs to another cluster or generation.
 func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
-	deadline kafka.Instant) (*raft.Answer, error) {
+	deadline kafka.Instant) (*raft.Response, error) {
 	response, err := q.exchange(t, to, e, deadline)
 	rejected := err == nil && response.Code == kafka.ErrInconsistentClusterID
 	if rejected {

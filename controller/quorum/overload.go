@@ -24,10 +24,10 @@ func (q *Quorum) tick() time.Duration {
 	return kafka.Milliseconds(q.Cluster.FetchMs) / ticksPerFetchTimeout
 }
 
-// excuseStall excludes a local stall from the node's timeouts. It runs before each step.
-func (q *Quorum) excuseStall(now kafka.Instant) {
+// discountStall excludes a local stall from the node's timeouts. It runs before each step.
+func (q *Quorum) discountStall(now kafka.Instant) {
 	if stall := now.Since(q.stepped) - q.tick(); stall > 0 {
-		q.node.Excuse(stall)
+		q.node.ExtendTimeouts(stall)
 	}
 	q.stepped = now
 }

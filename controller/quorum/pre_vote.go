@@ -12,7 +12,7 @@ import (
 // voter would join any election. As with a real pre-vote, an isolated node gets no responses and so
 // does not raise its epoch.
 func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, vote *raft.Vote,
-	deadline kafka.Instant) (*raft.Answer, error) {
+	deadline kafka.Instant) (*raft.Response, error) {
 	fetched, err := q.exchange(t, to, &raft.Send{To: id, Request: &raft.Fetch{Epoch: vote.Epoch,
 		From: vote.Candidate, Last: vote.Last, HighWatermark: kafka.NoOffset}}, deadline)
 	if err != nil {
@@ -21,8 +21,8 @@ func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, 
 	return preVoteFrom(fetched), nil
 }
 
-func preVoteFrom(fetched *raft.Answer) *raft.Answer {
-	response := &raft.Answer{Code: fetched.Code, Epoch: fetched.Epoch, Leader: fetched.Leader}
+func preVoteFrom(fetched *raft.Response) *raft.Response {
+	response := &raft.Response{Code: fetched.Code, Epoch: fetched.Epoch, Leader: fetched.Leader}
 	if response.Code == kafka.ErrNotLeaderOrFollower || response.Code == kafka.ErrUnknownLeaderEpoch {
 		response.Code, response.Granted = kafka.None, true
 	}

@@ -34,7 +34,7 @@ type probe struct {
 
 	// response is the peer's last response. reported is set if that response included the peer's
 	// lineage. theirs is that lineage, or empty if none was reported.
-	response *raft.Answer
+	response *raft.Response
 	theirs   lineage.Lineage
 	reported bool
 	// verified is set if the peer is the leader and has this node's history.
@@ -98,12 +98,12 @@ func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenan
 	request := p.q.fetchMessage(fetch).(*kmsg.FetchRequest)
 	request.MaxBytes, request.Topics[0].Partitions[0].PartitionMaxBytes = 1, 1
 	p.q.expireProbe(p.id, p.to)
-	response, err := p.to.Ask(t, request, t.Now().Plus(p.q.node.Timing.Fetch))
+	response, err := p.to.Request(t, request, t.Now().Plus(p.q.node.Timing.Fetch))
 	if err != nil {
 		return err
 	}
 	r := response.(*kmsg.FetchResponse)
-	p.response = &raft.Answer{Code: kafka.ErrorCode(r.ErrorCode), Epoch: kafka.NoLeaderEpoch,
+	p.response = &raft.Response{Code: kafka.ErrorCode(r.ErrorCode), Epoch: kafka.NoLeaderEpoch,
 		Leader: kafka.NoBroker}
 	p.theirs, p.reported = lineage.Of(image.Empty()), false
 	r.UnknownTags.Each(func(tag uint32, value []byte) {
@@ -177,7 +177,7 @@ func (p *probe) compareSnapshot(t *task.Task, want image.Provenance) error {
 		}
 		var loaded *image.Image
 		id := snapshot.ID{End: at.End, Epoch: at.Epoch}
-		if p.q.World.Beside(t, func() { loaded, err = snapshot.Parse(contents, id) }); err != nil {
+		if p.q.World.OnWorker(t, func() { loaded, err = snapshot.Parse(contents, id) }); err != nil {
 			return err
 		}
 		p.theirs = lineage.Of(loaded)

@@ -100,7 +100,7 @@ type Quorum struct {
 	// pending holds, by tag, the requests that await the Raft node's response.
 	pending map[int]*pendingRequest
 	tags    int
-	// visible is the election state after the last completed step; see Told.
+	// visible is the election state after the last completed step; see AnnouncedState.
 	visible raft.State
 	// stateChanged is notified when the epoch, leader or vote changes.
 	stateChanged task.Signal
@@ -112,7 +112,7 @@ type Quorum struct {
 }
 
 // pendingRequest is a request that awaits the Raft node's response.
-type pendingRequest struct{ response task.Future[*raft.Answer] }
+type pendingRequest struct{ response task.Future[*raft.Response] }
 
 // Open loads the quorum state from disk. The caller must then call Run.
 func Open(t *task.Task, c Config) (*Quorum, error) {
@@ -154,7 +154,7 @@ func (q *Quorum) Run(t *task.Task) error {
 	})
 	var event raft.Event
 	for !q.stopped {
-		q.excuseStall(t.Now())
+		q.discountStall(t.Now())
 		if q.FetchTimeout != nil {
 			q.node.Timing.Fetch = q.FetchTimeout()
 		}
@@ -224,9 +224,9 @@ func (q *Quorum) Leader() kafka.BrokerID { return q.node.State().Leader }
 // Epoch returns the highest epoch that the node has seen.
 func (q *Quorum) Epoch() kafka.LeaderEpoch { return q.node.State().Epoch }
 
-// Told returns the election state that other nodes may have seen. That state is always on disk
+// AnnouncedState returns the election state that other nodes may have seen. That state is always on disk
 // already.
-func (q *Quorum) Told() raft.State { return q.visible }
+func (q *Quorum) AnnouncedState() raft.State { return q.visible }
 
 // Idle reports whether the node has finished its work and is waiting for an event.
 func (q *Quorum) Idle() bool { return q.idle && len(q.priorityEvents) == 0 }
@@ -255,9 +255,9 @@ func (q *Quorum) AwaitMove(t *task.Task, deadline kafka.Instant) {
 func (q *Quorum) Appended(epoch kafka.LeaderEpoch) { q.events.Put(raft.Appended{Epoch: epoch}) }
 
 // handle passes another node's request to the Raft node and waits for the response.
-func (q *Quorum) handle(t *task.Task, request raft.Request) *raft.Answer {
+func (q *Quorum) handle(t *task.Task, request raft.Request) *raft.Response {
 	tag := q.addPending()
-	q.events.Put(&raft.Asked{Request: request, Tag: tag})
+	q.events.Put(&raft.RequestReceived{Request: request, Tag: tag})
 	return q.awaitResponse(t, tag)
 }
 
@@ -268,7 +268,7 @@ func (q *Quorum) addPending() int {
 	return q.tags
 }
 
-func (q *Quorum) awaitResponse(t *task.Task, tag int) *raft.Answer {
+func (q *Quorum) awaitResponse(t *task.Task, tag int) *raft.Response {
 	// No deadline is needed. Every request that arrives before Stop gets a response, and later ones
 	// wait until the process exits.
 	response, _ := q.pending[tag].response.Await(t, kafka.Never, "the quorum's response")

@@ -20,7 +20,7 @@ func (*candidate) name() Role { return Candidate }
 
 func (*candidate) vote(n *Node, q *Vote) bool { return q.Pre && !q.Last.before(n.Log.Durable()) }
 
-func (c *candidate) onResponse(_ *Node, e *Answered) { c.poll.count(e) }
+func (c *candidate) onResponse(_ *Node, e *ResponseReceived) { c.poll.count(e) }
 
 func (c *candidate) tick(n *Node) {
 	switch {

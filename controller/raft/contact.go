@@ -16,10 +16,10 @@ func (n *Node) HasLeader(now kafka.Instant) bool {
 	return n.Role() == Leader
 }
 
-// Excuse extends the fetch timeouts of a leader or follower by stall, the time since the last Step
+// ExtendTimeouts extends the fetch timeouts of a leader or follower by stall, the time since the last Step
 // during which this node could not process messages. Silence during a local stall is no evidence
 // that a peer has failed.
-func (n *Node) Excuse(stall time.Duration) {
+func (n *Node) ExtendTimeouts(stall time.Duration) {
 	switch role := n.role.(type) {
 	case *leader:
 		for i := range role.followers {

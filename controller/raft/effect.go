@@ -4,21 +4,21 @@ import (
 	"odradek/core/kafka"
 )
 
-// Event is an input to Step: Asked, Answered, Failed, Flushed, Appended, VotersAppended,
+// Event is an input to Step: RequestReceived, ResponseReceived, Failed, Flushed, Appended, VotersAppended,
 // SnapshotPart, Change, Resign, or nil if only time has passed.
 type Event interface{ event() }
 
-// Asked delivers a request. Tag identifies it in the Reply.
-type Asked struct {
+// RequestReceived delivers a request. Tag identifies it in the Reply.
+type RequestReceived struct {
 	Request Request
 	Tag     int
 }
 
-// Answered delivers the response to a request.
-type Answered struct {
-	From    kafka.BrokerID
-	Request Request
-	Answer  *Answer
+// ResponseReceived delivers the response to a request.
+type ResponseReceived struct {
+	From     kafka.BrokerID
+	Request  Request
+	Response *Response
 }
 
 // Failed reports that a request will get no response. Refused is set if the connection was refused,
@@ -59,15 +59,15 @@ type Change struct {
 	Add, Remove, Update Voter
 }
 
-func (*Asked) event()          {}
-func (*Answered) event()       {}
-func (*Failed) event()         {}
-func (Flushed) event()         {}
-func (Appended) event()        {}
-func (*VotersAppended) event() {}
-func (*SnapshotPart) event()   {}
-func (*Change) event()         {}
-func (Resign) event()          {}
+func (*RequestReceived) event()  {}
+func (*ResponseReceived) event() {}
+func (*Failed) event()           {}
+func (Flushed) event()           {}
+func (Appended) event()          {}
+func (*VotersAppended) event()   {}
+func (*SnapshotPart) event()     {}
+func (*Change) event()           {}
+func (Resign) event()            {}
 
 // Effect is an action for the caller: Save, Truncate, Store, Install, Send, Reply, Reject, Lead,
 // AppendVoters, Cede or Commit. The caller performs effects in order. A message must wait until all
@@ -82,7 +82,7 @@ type Save struct{ State State }
 type Truncate struct{ To kafka.Offset }
 
 // Store appends the records of a Fetch response to the log.
-type Store struct{ Answer *Answer }
+type Store struct{ Response *Response }
 
 // Install downloads the leader's snapshot and replaces the log with it. The node may emit Install
 // again while the download is still running.
@@ -100,8 +100,8 @@ type Send struct {
 // Reply responds to a request. For a Fetch response without Diverging, Snapshot or an error, the
 // caller adds as many records from the fetch offset as fit.
 type Reply struct {
-	Tag    int
-	Answer *Answer
+	Tag      int
+	Response *Response
 }
 
 // Reject reports that the leader's response contradicts this node's log and was not applied.

@@ -139,7 +139,7 @@ func (m *machine) toggleVoter(other *machine) {
 // checkLiveness ends all faults. A new record must then be committed on every node, and every loss
 // must be recovered.
 func (w *world) checkLiveness() {
-	clear(w.cut)
+	clear(w.partitioned)
 	for _, m := range w.machines {
 		if m.node == nil {
 			m.start()

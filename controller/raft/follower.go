@@ -106,13 +106,13 @@ func (f *follower) wake(*Node) kafka.Instant { return min(f.until, f.searchAt) }
 
 // onResponse applies the leader's Fetch response. If the local log has changed since the request
 // was sent, the response may no longer fit it, so it only resets the fetch timeout.
-func (f *follower) onResponse(n *Node, e *Answered) {
+func (f *follower) onResponse(n *Node, e *ResponseReceived) {
 	q, ok := e.Request.(*Fetch)
-	if !ok || e.From != n.state.Leader || e.Answer.Code != kafka.None {
+	if !ok || e.From != n.state.Leader || e.Response.Code != kafka.None {
 		return
 	}
 	stale := f.flushing || q.Last != n.Log.Durable()
-	if reason := n.violation(e.Answer); reason != "" && !stale {
+	if reason := n.violation(e.Response); reason != "" && !stale {
 		// Do not reset the fetch timeout, so that the voters elect another leader.
 		n.link(e.From).retryAt = n.now.Plus(n.Timing.Retry)
 		n.emit(&Reject{e.From, reason})
@@ -123,7 +123,7 @@ func (f *follower) onResponse(n *Node, e *Answered) {
 	if stale {
 		return
 	}
-	switch a := e.Answer; {
+	switch a := e.Response; {
 	case a.Snapshot != nil:
 		f.flushing = true
 		n.emit(&Install{e.From, *a.Snapshot})
@@ -157,7 +157,7 @@ func (f *follower) truncate(n *Node, diverging Position) {
 
 // store appends the fetched batches, up to the first from an epoch above the current one. Such a
 // batch means that the leader was deposed and its log changed during the read (KAFKA-18723).
-func (f *follower) store(n *Node, a *Answer) {
+func (f *follower) store(n *Node, a *Response) {
 	for i, b := range a.Batches {
 		if b.Epoch > n.state.Epoch {
 			a.Batches = a.Batches[:i]

@@ -34,11 +34,11 @@ func arbitraryPeerMessages(t *rapid.T) {
 			case 2:
 				p.step(&SnapshotPart{Voter{ID: p.id()}, p.epoch()})
 			case 3, 4:
-				p.step(&Asked{Request: p.request()})
+				p.step(&RequestReceived{Request: p.request()})
 			case 5:
-				p.step(&Answered{p.id(), p.request(), p.answer()})
+				p.step(&ResponseReceived{p.id(), p.request(), p.response()})
 			default:
-				p.step(&Answered{p.id(), m.node.newFetch(), p.answer()})
+				p.step(&ResponseReceived{p.id(), m.node.newFetch(), p.response()})
 			}
 		}
 	}
@@ -73,8 +73,8 @@ func (p hostilePeer) request() Request {
 		&Fetch{epoch, Voter{ID: id}, last, last.End, time.Second}}).Draw(p.t, "request")
 }
 
-func (p hostilePeer) answer() *Answer {
-	a := &Answer{Epoch: p.epoch(), Leader: p.id(), Granted: true,
+func (p hostilePeer) response() *Response {
+	a := &Response{Epoch: p.epoch(), Leader: p.id(), Granted: true,
 		HighWatermark: p.position(math.MaxInt64).End}
 	switch at := p.position(1000); rapid.IntRange(0, 4).Draw(p.t, "kind") {
 	case 0:
@@ -109,7 +109,7 @@ func (p hostilePeer) step(event Event) {
 		case *Install:
 			endAt(e.Snapshot)
 		case *Store:
-			endAt(e.Answer.Batches[0])
+			endAt(e.Response.Batches[0])
 		case *Lead:
 			endAt(Position{e.Epoch, p.log.End() + 1})
 		}

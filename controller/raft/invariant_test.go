@@ -77,6 +77,6 @@ func (w *world) act(t *rapid.T) {
 	default:
 		other := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "other")]
 		link := [2]kafka.BrokerID{m.self.ID, other.self.ID}
-		w.cut[link] = !w.cut[link]
+		w.partitioned[link] = !w.partitioned[link]
 	}
 }

@@ -88,7 +88,7 @@ func (*leader) name() Role { return Leader }
 func (*leader) vote(*Node, *Vote) bool { return false }
 
 // onResponse ignores BeginQuorumEpoch responses. The voter will start fetching.
-func (*leader) onResponse(*Node, *Answered) {}
+func (*leader) onResponse(*Node, *ResponseReceived) {}
 
 // tick resigns if a majority has stopped fetching, sends BeginQuorumEpoch to silent voters, and
 // completes expired fetches.
@@ -150,7 +150,7 @@ func (l *leader) wake(n *Node) kafka.Instant {
 
 // fetch responds to a Fetch, or parks it.
 func (l *leader) fetch(n *Node, tag int, q *Fetch) {
-	response := &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID, HighWatermark: n.highWatermark}
+	response := &Response{Epoch: n.state.Epoch, Leader: n.Self.ID, HighWatermark: n.highWatermark}
 	switch needsSnapshot, diverging := n.compareLogs(q.Last); {
 	case needsSnapshot:
 		snapshot := n.Log.Snapshot()
@@ -238,7 +238,7 @@ func (l *leader) completeParked(n *Node, ready func(p *parkedFetch) bool) {
 		if !ready(&p) {
 			return false
 		}
-		n.emit(&Reply{p.tag, &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID,
+		n.emit(&Reply{p.tag, &Response{Epoch: n.state.Epoch, Leader: n.Self.ID,
 			HighWatermark: n.highWatermark}})
 		return true
 	})

@@ -68,12 +68,12 @@ func (n *Node) noteCandidate(q *Vote) {
 }
 
 // noteProgress updates n.recovery from a Fetch response, if the node is recovering from a Loss.
-func (n *Node) noteProgress(e *Answered) {
+func (n *Node) noteProgress(e *ResponseReceived) {
 	q, fetched := e.Request.(*Fetch)
 	if !fetched || n.Loss == (Loss{}) {
 		return
 	}
-	r, a := &n.recovery, e.Answer
+	r, a := &n.recovery, e.Response
 	if a.Epoch >= 0 && !slices.Contains(r.heard, e.From) {
 		r.heard = append(r.heard, e.From)
 	}

@@ -69,9 +69,9 @@ func TestVoteAfterALoss(t *testing.T) {
 				Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, Loss: c.loss,
 				State: State{Epoch: 3, Leader: kafka.NoBroker, Voted: NoVoter()}})
 			vote := &Vote{Epoch: 4, Candidate: Voter{ID: 3}, Last: c.last, Pre: pre}
-			for _, effect := range n.Step(1, &Asked{Request: vote}) {
-				if reply, ok := effect.(*Reply); ok && reply.Answer.Granted != c.granted {
-					t.Errorf("%s, pre-vote %v: granted is %v", name, pre, reply.Answer.Granted)
+			for _, effect := range n.Step(1, &RequestReceived{Request: vote}) {
+				if reply, ok := effect.(*Reply); ok && reply.Response.Granted != c.granted {
+					t.Errorf("%s, pre-vote %v: granted is %v", name, pre, reply.Response.Granted)
 				}
 			}
 			if n.Step(kafka.Instant(time.Hour), nil); n.Role() != Unattached {
@@ -108,12 +108,12 @@ func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
 	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
 		Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, State: StateOfNew(),
 		Loss: Loss{Log: Position{5, 9}, Vote: true}})
-	n.Step(1, &Answered{From: 1, Request: n.newFetch(),
-		Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
+	n.Step(1, &ResponseReceived{From: 1, Request: n.newFetch(),
+		Response: &Response{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
 	// A shorter log without a voter set does not show that the quorum is static.
-	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
+	n.Step(2, &RequestReceived{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
 		Pre: true, Static: true}})
-	n.Step(3, &Asked{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
+	n.Step(3, &RequestReceived{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
 	if n.State().Voted != NoVoter() {
 		t.Errorf("the node has voted again: %+v", n.State())
 	}
@@ -158,7 +158,7 @@ func TestVoteAfterALossAmongTwo(t *testing.T) {
 			State: State{Epoch: 3, Leader: kafka.NoBroker, Voted: NoVoter()}})
 		c.vote.Epoch = 4
 		c.vote.Candidate = Voter{ID: 1}
-		n.Step(1, &Asked{Request: &c.vote})
+		n.Step(1, &RequestReceived{Request: &c.vote})
 		if granted := n.State().Voted != NoVoter(); granted != c.granted {
 			t.Errorf("%s: granted is %v", name, granted)
 		}
@@ -171,9 +171,9 @@ func TestADelayedVoteDoesNotReduceALoss(t *testing.T) {
 	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
 		Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, Loss: Loss{Log: Position{4, 20}},
 		State: State{Epoch: 4, Leader: 1, Voted: Voter{ID: 1}}})
-	n.Step(1, &Asked{Request: &Vote{Epoch: 4, Candidate: Voter{ID: 1}, Last: Position{3, 4},
+	n.Step(1, &RequestReceived{Request: &Vote{Epoch: 4, Candidate: Voter{ID: 1}, Last: Position{3, 4},
 		Static: true}})
-	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 3}, Last: Position{4, 10}}})
+	n.Step(2, &RequestReceived{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 3}, Last: Position{4, 10}}})
 	if n.State().Voted != NoVoter() {
 		t.Fatalf("the node votes for a log that lacks committed records; its loss is %+v", n.Loss)
 	}

@@ -81,8 +81,8 @@ func (q *Begin) epoch() kafka.LeaderEpoch { return q.Epoch }
 func (q *End) epoch() kafka.LeaderEpoch   { return q.Epoch }
 func (q *Fetch) epoch() kafka.LeaderEpoch { return q.Epoch }
 
-// Answer is the response to any request. It always carries the sender's epoch and leader.
-type Answer struct {
+// Response is the response to any request. It always carries the sender's epoch and leader.
+type Response struct {
 	Code   kafka.ErrorCode
 	Epoch  kafka.LeaderEpoch
 	Leader kafka.BrokerID

@@ -104,7 +104,7 @@ type role interface {
 	// vote reports whether the node grants a vote or pre-vote.
 	vote(n *Node, q *Vote) bool
 	// onResponse handles the response to a request that was sent in the current epoch.
-	onResponse(n *Node, e *Answered)
+	onResponse(n *Node, e *ResponseReceived)
 	// tick performs the work that is due, and wake returns when tick is next needed.
 	tick(n *Node)
 	wake(n *Node) kafka.Instant
@@ -172,9 +172,9 @@ func (n *Node) Step(now kafka.Instant, event Event) []Effect {
 		n.emit(&Save{n.state})
 	}
 	switch e := event.(type) {
-	case *Asked:
+	case *RequestReceived:
 		n.onRequest(e)
-	case *Answered:
+	case *ResponseReceived:
 		n.onResponse(e)
 	case *Failed:
 		l := n.link(e.To)

@@ -39,7 +39,7 @@ func TestFetchWithoutAHighWatermarkIsParked(t *testing.T) {
 	w.settle(time.Second)
 	n := w.machine(1).node
 	for tag, want := range []int{1, 0} {
-		effects := n.Step(n.now, &Asked{Tag: tag, Request: &Fetch{Epoch: n.State().Epoch,
+		effects := n.Step(n.now, &RequestReceived{Tag: tag, Request: &Fetch{Epoch: n.State().Epoch,
 			From: Voter{ID: 9}, Last: n.Log.Durable(), HighWatermark: math.MaxInt64, MaxWait: longPoll}})
 		if len(effects) != want {
 			t.Errorf("fetch %d: %d responses, want %d", tag, len(effects), want)
@@ -55,7 +55,7 @@ func TestLeaderWithAShorterFetchTimeoutKeepsLeading(t *testing.T) {
 	epoch := w.machine(1).node.State().Epoch
 	leader := w.machine(w.leaders[epoch])
 	leader.node.Timing.Fetch = longPoll / 2
-	leader.node.Excuse(longPoll) // the parked Fetches date from before the change
+	leader.node.ExtendTimeouts(longPoll) // the parked Fetches date from before the change
 	leader.propose("a")
 	w.settle(10 * time.Second)
 	if got := leader.node.State().Epoch; got != epoch || w.violation != "" {

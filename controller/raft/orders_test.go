@@ -126,7 +126,7 @@ func (w *world) command(step string) {
 		isolated := func(id kafka.BrokerID) bool { return id == m.self.ID }
 		w.partition(slices.DeleteFunc([]kafka.BrokerID{1, 2, 3, 4}, isolated))
 	case "heal":
-		clear(w.cut)
+		clear(w.partitioned)
 	default:
 		panic("unknown step " + step)
 	}

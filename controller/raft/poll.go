@@ -38,14 +38,14 @@ func (p *poll) requestVotes(n *Node) {
 }
 
 // count records a response.
-func (p *poll) count(e *Answered) {
+func (p *poll) count(e *ResponseReceived) {
 	q, ok := e.Request.(*Vote)
-	if !ok || q.Pre != p.pre || e.Answer.Code != kafka.None {
+	if !ok || q.Pre != p.pre || e.Response.Code != kafka.None {
 		return
 	}
 	for i := range p.voters {
 		if b := &p.voters[i]; b.id == e.From {
-			b.granted, b.rejected = e.Answer.Granted, !e.Answer.Granted
+			b.granted, b.rejected = e.Response.Granted, !e.Response.Granted
 		}
 	}
 }

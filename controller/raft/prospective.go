@@ -22,7 +22,7 @@ func (p *prospective) vote(n *Node, q *Vote) bool {
 	return true
 }
 
-func (p *prospective) onResponse(_ *Node, e *Answered) { p.poll.count(e) }
+func (p *prospective) onResponse(_ *Node, e *ResponseReceived) { p.poll.count(e) }
 
 func (p *prospective) tick(n *Node) {
 	switch {

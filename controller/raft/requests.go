@@ -4,7 +4,7 @@ import "odradek/core/kafka"
 
 // onRequest responds to a request, or parks a Fetch. The node first adopts a higher epoch, even
 // from a Vote that it then rejects.
-func (n *Node) onRequest(e *Asked) {
+func (n *Node) onRequest(e *RequestReceived) {
 	if !plausible(e.Request.epoch(), leaderIn(e.Request)) {
 		n.reply(e.Tag, kafka.ErrInvalidRequest)
 		return
@@ -21,7 +21,7 @@ func (n *Node) onRequest(e *Asked) {
 		n.noteCandidate(q)
 		allowed := !n.Loss.forbids(q) || n.isFromPartner(q)
 		granted := allowed && n.role.vote(n, q)
-		n.emit(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
+		n.emit(&Reply{e.Tag, &Response{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
 	case *Begin:
 		n.follow(q.Leader)
 		n.reply(e.Tag, kafka.None)
@@ -53,27 +53,27 @@ func leaderIn(q Request) kafka.BrokerID {
 
 // reply responds with only an error code, the epoch and the leader.
 func (n *Node) reply(tag int, code kafka.ErrorCode) {
-	n.emit(&Reply{tag, &Answer{Code: code, Epoch: n.state.Epoch, Leader: n.state.Leader}})
+	n.emit(&Reply{tag, &Response{Code: code, Epoch: n.state.Epoch, Leader: n.state.Leader}})
 }
 
 // onResponse handles a response. The node adopts a newer epoch or leader from any response.
-func (n *Node) onResponse(e *Answered) {
+func (n *Node) onResponse(e *ResponseReceived) {
 	l := n.link(e.From)
 	l.busy = false
-	if !plausible(e.Answer.Epoch, e.Answer.Leader) {
+	if !plausible(e.Response.Epoch, e.Response.Leader) {
 		l.retryAt = n.now.Plus(n.Timing.Retry)
 		return
 	}
-	if n.noteProgress(e); e.Answer.Code != kafka.None {
+	if n.noteProgress(e); e.Response.Code != kafka.None {
 		l.retryAt = n.now.Plus(n.Timing.Retry)
 	}
-	if e.Answer.Epoch > n.state.Epoch {
-		n.enterEpoch(e.Answer.Epoch, e.Answer.Leader)
+	if e.Response.Epoch > n.state.Epoch {
+		n.enterEpoch(e.Response.Epoch, e.Response.Leader)
 		return
 	}
-	if e.Answer.Epoch == n.state.Epoch && n.state.Leader == kafka.NoBroker {
+	if e.Response.Epoch == n.state.Epoch && n.state.Leader == kafka.NoBroker {
 		// never back to a leader that was already known: this node may have lost contact with it
-		n.follow(e.Answer.Leader)
+		n.follow(e.Response.Leader)
 	}
 	if e.Request.epoch() == n.state.Epoch {
 		n.role.onResponse(n, e)

@@ -26,7 +26,7 @@ func (*resigned) name() Role { return Resigned }
 
 func (*resigned) vote(n *Node, q *Vote) bool { return q.Pre && !q.Last.before(n.Log.Durable()) }
 
-func (r *resigned) onResponse(_ *Node, e *Answered) {
+func (r *resigned) onResponse(_ *Node, e *ResponseReceived) {
 	if _, ok := e.Request.(*End); ok {
 		r.notified = append(r.notified, e.From)
 	}

@@ -65,7 +65,7 @@ func (p *player) play(c *script.Command) {
 	case "partition":
 		w.partition(p.nodeIDs(c))
 	case "heal":
-		clear(w.cut)
+		clear(w.partitioned)
 	case "advance":
 		w.settle(positive(c, "the duration", c.Duration(0)))
 	case "fetch-max-records":
@@ -104,7 +104,7 @@ func (p *player) playOn(c *script.Command) {
 	case "restart":
 		node(0).start()
 	case "drop":
-		p.w.cut[[2]kafka.BrokerID{node(0).self.ID, node(1).self.ID}] = true
+		p.w.partitioned[[2]kafka.BrokerID{node(0).self.ID, node(1).self.ID}] = true
 	case "snapshot":
 		node(0).takeSnapshot()
 		return
@@ -153,11 +153,11 @@ func (p *player) nodeIDs(c *script.Command) (ids []kafka.BrokerID) {
 
 // partition drops all messages except those among the given nodes.
 func (w *world) partition(ids []kafka.BrokerID) {
-	clear(w.cut)
+	clear(w.partitioned)
 	for _, a := range w.machines {
 		for _, b := range w.machines {
 			if !slices.Contains(ids, a.self.ID) || !slices.Contains(ids, b.self.ID) {
-				w.cut[[2]kafka.BrokerID{a.self.ID, b.self.ID}] = true
+				w.partitioned[[2]kafka.BrokerID{a.self.ID, b.self.ID}] = true
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (w *world) elect(m *machine, ids []kafka.BrokerID) {
 			if m.node.Role() == Leader {
 				return
 			}
-			if !w.cut[[2]kafka.BrokerID{m.self.ID, other.self.ID}] && other.node != nil &&
+			if !w.partitioned[[2]kafka.BrokerID{m.self.ID, other.self.ID}] && other.node != nil &&
 				(other == m || other.node.Role() == Follower || other.node.Role() == Leader) {
 				other.skipToTimer()
 				w.drain()

@@ -52,7 +52,7 @@ func (t *transcript) add(p *packet, delivered bool) {
 		arrow = "->"
 	case w.machine(p.to).node == nil:
 		reason = fmt.Sprintf(" (%d is down)", p.to)
-	case w.cut[[2]kafka.BrokerID{p.from, p.to}]:
+	case w.partitioned[[2]kafka.BrokerID{p.from, p.to}]:
 		reason = " (partitioned)"
 	default:
 		reason = fmt.Sprintf(" (electing %d)", w.onlySender)

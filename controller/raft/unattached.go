@@ -45,8 +45,8 @@ func (u *unattached) vote(n *Node, q *Vote) bool {
 // onResponse lengthens the next election if a pre-vote is granted too late. A pre-vote starts no
 // epoch, so over a slow link it would otherwise time out forever. If the response had named a
 // leader, Node.onResponse would already have made this node a follower.
-func (u *unattached) onResponse(n *Node, e *Answered) {
-	if q, ok := e.Request.(*Vote); ok && q.Pre && e.Answer.Granted && u.gaveUp {
+func (u *unattached) onResponse(n *Node, e *ResponseReceived) {
+	if q, ok := e.Request.(*Vote); ok && q.Pre && e.Response.Granted && u.gaveUp {
 		u.gaveUp = false
 		n.leaderless++
 	}

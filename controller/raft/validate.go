@@ -18,7 +18,7 @@ func plausible(epoch kafka.LeaderEpoch, leader kafka.BrokerID) bool {
 // violation returns the reason why a leader's Fetch response must not be applied, or "". The caller
 // must ensure that the fetch offset is still the end of the local log. A violation means that the
 // leader's log has a different history from this node's.
-func (n *Node) violation(a *Answer) string {
+func (n *Node) violation(a *Response) string {
 	// After a restart the high watermark is unknown, but snapshots hold only committed records.
 	committed := max(n.highWatermark, n.Log.Snapshot().End)
 	switch {

@@ -43,14 +43,14 @@ func TestVote(t *testing.T) {
 		n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}, {ID: 3}},
 			Timing: testTiming, Log: log, Random: &counter{}, State: c.state})
 		saves := false
-		for _, effect := range n.Step(kafka.Instant(time.Millisecond), &Asked{Tag: 7, Request: &Vote{
+		for _, effect := range n.Step(kafka.Instant(time.Millisecond), &RequestReceived{Tag: 7, Request: &Vote{
 			Epoch: c.epoch, Candidate: Voter{ID: c.candidate}, Last: c.last, Pre: c.pre}}) {
 			switch e := effect.(type) {
 			case *Save:
 				saves = saves || e.State.Voted == Voter{ID: c.candidate}
 			case *Reply:
-				if e.Answer.Granted != c.granted {
-					t.Errorf("%s: granted is %v", c.name, e.Answer.Granted)
+				if e.Response.Granted != c.granted {
+					t.Errorf("%s: granted is %v", c.name, e.Response.Granted)
 				}
 				if c.granted && !c.pre && !saves && c.state.Voted.ID != c.candidate {
 					t.Errorf("%s: the vote is sent before it is saved", c.name)
@@ -76,11 +76,11 @@ func TestPreVoteOverASlowLink(t *testing.T) {
 			}
 			for _, effect := range n.Step(now, responses[now]) {
 				if send, ok := effect.(*Send); ok {
-					answer := &Answer{Leader: kafka.NoBroker, Granted: true}
+					response := &Response{Leader: kafka.NoBroker, Granted: true}
 					if _, isVote := send.Request.(*Vote); !isVote {
-						answer = &Answer{Leader: kafka.NoBroker, Code: kafka.ErrNotLeaderOrFollower}
+						response = &Response{Leader: kafka.NoBroker, Code: kafka.ErrNotLeaderOrFollower}
 					}
-					responses[now.Plus(trip)] = &Answered{From: 2, Request: send.Request, Answer: answer}
+					responses[now.Plus(trip)] = &ResponseReceived{From: 2, Request: send.Request, Response: response}
 				}
 			}
 		}

@@ -88,7 +88,7 @@ type packet struct {
 	from, to kafka.BrokerID
 	request  Request
 	tag      int
-	response *Answer
+	response *Response
 	records  []entry
 	// abandoned is set if the requester has timed out or crashed. The request may still arrive.
 	abandoned bool
@@ -110,9 +110,9 @@ type world struct {
 	// late holds the packets that a fault has taken out of inFlight for later delivery.
 	inFlight, late []*packet
 	// pending holds, by tag, the delivered requests that await a response.
-	pending map[int]*packet
-	tags    int
-	cut     map[[2]kafka.BrokerID]bool
+	pending     map[int]*packet
+	tags        int
+	partitioned map[[2]kafka.BrokerID]bool
 	// onlySender, if not 0, is the only node whose requests are delivered.
 	onlySender kafka.BrokerID
 	// corrupted is the node that has lost state, or 0.
@@ -136,7 +136,7 @@ var testTiming = Timing{Election: time.Second, Fetch: 2 * time.Second, Backoff: 
 	Retry: 20 * time.Millisecond}
 
 func newWorld(voters, observers int, seed uint64) *world {
-	w := &world{fetchRecordsMax: 100, pending: map[int]*packet{}, cut: map[[2]kafka.BrokerID]bool{},
+	w := &world{fetchRecordsMax: 100, pending: map[int]*packet{}, partitioned: map[[2]kafka.BrokerID]bool{},
 		leaders: map[kafka.LeaderEpoch]kafka.BrokerID{}}
 	for i := range voters + observers {
 		w.machines = append(w.machines, &machine{world: w, self: Voter{ID: kafka.BrokerID(i + 1)},
@@ -250,7 +250,7 @@ func (m *machine) execute(effects []Effect) {
 		case *Truncate:
 			m.truncate(int(e.To))
 		case *Store:
-			m.store(e.Answer)
+			m.store(e.Response)
 		case *Install:
 			m.install(int(e.Snapshot.End))
 		case *Lead:
@@ -328,13 +328,13 @@ func (m *machine) send(effect Effect) {
 		request := w.pending[e.Tag]
 		delete(w.pending, e.Tag)
 		if request == nil { // only the reply to a voter change has no request packet
-			w.tracef("%d responds to the voter change: %v", m.self.ID, e.Answer.Code)
+			w.tracef("%d responds to the voter change: %v", m.self.ID, e.Response.Code)
 			return
 		}
 		reply := &packet{from: m.self.ID, to: request.from, request: request.request, tag: e.Tag,
-			response: e.Answer, abandoned: request.abandoned}
-		if q, ok := request.request.(*Fetch); ok && e.Answer.Code == kafka.None &&
-			e.Answer.Diverging == nil {
+			response: e.Response, abandoned: request.abandoned}
+		if q, ok := request.request.(*Fetch); ok && e.Response.Code == kafka.None &&
+			e.Response.Diverging == nil {
 			from := min(int(q.Last.End), len(m.log.entries))
 			reply.records = slices.Clone(m.log.entries[from:min(from+w.fetchRecordsMax, len(m.log.entries))])
 		}
@@ -348,14 +348,14 @@ func (w *world) deliver(p *packet) {
 	w.inFlight = without(w.inFlight, p)
 	to := w.machine(p.to)
 	switch {
-	case w.cut[[2]kafka.BrokerID{p.from, p.to}] || to.node == nil ||
+	case w.partitioned[[2]kafka.BrokerID{p.from, p.to}] || to.node == nil ||
 		p.response == nil && w.onlySender != 0 && w.onlySender != p.from:
 		w.transcript.add(p, false)
 		w.drop(p)
 	case p.response == nil:
 		w.transcript.add(p, true)
 		w.pending[p.tag] = p
-		to.step(&Asked{Request: p.request, Tag: p.tag})
+		to.step(&RequestReceived{Request: p.request, Tag: p.tag})
 	case p.abandoned:
 		w.transcript.add(p, false)
 	default:
@@ -369,7 +369,7 @@ func (w *world) deliver(p *packet) {
 			}
 			to.incoming = p.records
 		}
-		to.step(&Answered{From: p.from, Request: p.request, Answer: &response})
+		to.step(&ResponseReceived{From: p.from, Request: p.request, Response: &response})
 	}
 }
 
@@ -388,7 +388,7 @@ func (w *world) drop(p *packet) {
 	}
 }
 
-func (m *machine) store(a *Answer) {
+func (m *machine) store(a *Response) {
 	for _, e := range m.incoming[:len(a.Batches)] {
 		m.log.entries = append(slices.Clone(m.log.entries), e)
 		if voters := votersOf(e); voters != nil {

@@ -27,17 +27,17 @@ type process struct {
 	heard, touched kafka.Instant
 }
 
-// damage is what happens to a broker's logs in a restart.
-type damage string
+// corruption is what happens to a broker's logs in a restart.
+type corruption string
 
 const (
-	intact    damage = "intact"
-	truncated damage = "truncated"
-	replaced  damage = "on a new disk"
+	intact    corruption = "intact"
+	truncated corruption = "truncated"
+	replaced  corruption = "on a new disk"
 )
 
 func (w *world) brokerActions() []swarm.Action {
-	restart := func(d damage) func() { return func() { w.restart(w.anyBroker(), d) } }
+	restart := func(d corruption) func() { return func() { w.restart(w.anyBroker(), d) } }
 	return []swarm.Action{
 		{Weight: 6, Do: w.heartbeatAll},
 		{Weight: 8, Do: w.onPartition(w.produce)},
@@ -80,7 +80,7 @@ func directories(id kafka.BrokerID, disk byte) [][16]byte {
 }
 
 // restart takes effect only if the controller accepts the registration.
-func (w *world) restart(id kafka.BrokerID, d damage) {
+func (w *world) restart(id kafka.BrokerID, d corruption) {
 	b := &w.brokers[id]
 	disk := b.disk
 	if d == replaced {
@@ -94,7 +94,7 @@ func (w *world) restart(id kafka.BrokerID, d damage) {
 		IncarnationID: [16]byte{byte(w.next), byte(w.next >> 8)}, LogDirs: directories(id, disk),
 		Rack:      new(oneOf(w, "east", "west")),
 		Listeners: []kmsg.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "h", Port: 1}}}
-	q.PreviousBrokerEpoch = map[damage]int64{intact: b.epoch, truncated: 0, replaced: -1}[d]
+	q.PreviousBrokerEpoch = map[corruption]int64{intact: b.epoch, truncated: 0, replaced: -1}[d]
 	features := append(controller.ClusterFeatures(), record.Feature{Name: controller.RecoveryFeature})
 	if b.durable {
 		features = append(features, record.Feature{Name: controller.DurableFeature})
@@ -115,8 +115,8 @@ func (w *world) restart(id kafka.BrokerID, d damage) {
 	w.require(epoch > b.epoch, "broker epochs increase")
 	b.epoch = epoch
 	b.disk = disk
-	w.forgetReports(id)
-	w.damageLogs(id, d)
+	w.dropReports(id)
+	w.corruptLogs(id, d)
 }
 
 func (w *world) heartbeat(id kafka.BrokerID, q *kmsg.BrokerHeartbeatRequest) {

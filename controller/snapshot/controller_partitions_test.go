@@ -49,15 +49,15 @@ func (w *world) produce(id kafka.TopicPartition, p *image.Partition) {
 	w.t.Logf("%v has the logs %v, committed to %d", id, m.ends[1:], m.committed)
 }
 
-func (w *world) forgetReports(broker kafka.BrokerID) {
+func (w *world) dropReports(broker kafka.BrokerID) {
 	for id := range w.eachPartition {
 		w.partitions[id].reported[broker] = false
 	}
 }
 
-// damageLogs applies a restart to a broker's logs. A truncation may lose committed records only if
+// corruptLogs applies a restart to a broker's logs. A truncation may lose committed records only if
 // no other candidate has them. A replaced disk never may, because it could return.
-func (w *world) damageLogs(broker kafka.BrokerID, d damage) {
+func (w *world) corruptLogs(broker kafka.BrokerID, d corruption) {
 	for id, p := range w.eachPartition {
 		m := w.partitions[id]
 		switch d {

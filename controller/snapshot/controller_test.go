@@ -126,7 +126,7 @@ func (w *world) failOver() {
 	for id := range w.brokers {
 		w.brokers[id].heard = w.now.Plus(-sessionTimeout / 2)
 		w.brokers[id].touched = w.now
-		w.forgetReports(kafka.BrokerID(id))
+		w.dropReports(kafka.BrokerID(id))
 	}
 }
 

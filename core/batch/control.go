@@ -32,7 +32,7 @@ const (
 // from later versions, are accepted.
 const controlKeySize = 4
 
-// AppendControl adds a control record. value is an EndMarker for Abort and Commit, and the
+// AppendControl adds a control record. value is an TransactionMarker for Abort and Commit, and the
 // corresponding Kafka message for other types. The caller must also call Control.
 func (b *Builder) AppendControl(timestamp kafka.Timestamp, kind ControlType, value []byte) {
 	key := make([]byte, controlKeySize)
@@ -52,42 +52,42 @@ func ReadControl(r Record) (ControlType, error) {
 	return ControlType(binary.BigEndian.Uint16(r.Key[2:])), nil
 }
 
-// EndMarker is the value of a transaction marker (Abort or Commit).
+// TransactionMarker is the value of a transaction marker (Abort or Commit).
 //
 //	version           int16  0
 //	coordinatorEpoch  int32
-type EndMarker struct {
+type TransactionMarker struct {
 	// CoordinatorEpoch is the leader epoch of the transaction coordinator's partition. A marker from
 	// an older coordinator is rejected.
 	CoordinatorEpoch kafka.LeaderEpoch
 }
 
-// endMarkerSize is the size of an EndMarker's value.
-const endMarkerSize = 6
+// transactionMarkerSize is the size of an TransactionMarker's value.
+const transactionMarkerSize = 6
 
 // Append appends the encoded marker to dst.
-func (m EndMarker) Append(dst []byte) []byte {
+func (m TransactionMarker) Append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, 0)
 	return binary.BigEndian.AppendUint32(dst, uint32(m.CoordinatorEpoch))
 }
 
-// ReadEndMarker decodes the value of an Abort or Commit record. It ignores trailing fields from
+// ReadTransactionMarker decodes the value of an Abort or Commit record. It ignores trailing fields from
 // later versions.
-func ReadEndMarker(r Record) (EndMarker, error) {
-	if len(r.Value) < endMarkerSize {
-		return EndMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
+func ReadTransactionMarker(r Record) (TransactionMarker, error) {
+	if len(r.Value) < transactionMarkerSize {
+		return TransactionMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
 			len(r.Value))
 	}
 	if version := int16(binary.BigEndian.Uint16(r.Value)); version < 0 {
-		return EndMarker{}, fmt.Errorf("%w: invalid transaction marker version %d", ErrCorrupt, version)
+		return TransactionMarker{}, fmt.Errorf("%w: invalid transaction marker version %d", ErrCorrupt, version)
 	}
 	epoch := kafka.LeaderEpoch(binary.BigEndian.Uint32(r.Value[2:]))
-	return EndMarker{CoordinatorEpoch: epoch}, nil
+	return TransactionMarker{CoordinatorEpoch: epoch}, nil
 }
 
 // ReadEnd decodes a transaction marker batch. ok is false for any other batch, including a marker
 // batch that compaction has emptied.
-func ReadEnd(b Batch) (m EndMarker, kind ControlType, ok bool) {
+func ReadEnd(b Batch) (m TransactionMarker, kind ControlType, ok bool) {
 	if !b.IsControl() || b.RecordCount() == 0 {
 		return m, kind, false
 	}
@@ -99,14 +99,14 @@ func ReadEnd(b Batch) (m EndMarker, kind ControlType, ok bool) {
 	if err != nil || kind != Abort && kind != Commit {
 		return m, kind, false
 	}
-	m, err = ReadEndMarker(records.Record())
+	m, err = ReadTransactionMarker(records.Record())
 	return m, kind, err == nil
 }
 
-// BuildEndMarker builds a transaction marker: a transactional control batch with one record, the
+// BuildTransactionMarker builds a transaction marker: a transactional control batch with one record, the
 // producer's ID and epoch, and no sequence number.
-func BuildEndMarker(
-	kind ControlType, m EndMarker,
+func BuildTransactionMarker(
+	kind ControlType, m TransactionMarker,
 	id kafka.ProducerID, epoch kafka.ProducerEpoch, timestamp kafka.Timestamp,
 ) Batch {
 	b := NewBuilder().Control().Transactional().Producer(id, epoch, kafka.NoSequence)

@@ -1,7 +1,7 @@
 package coordinator
 
 // Limits on the records that one step of a Machine adds to a Decision. They apply to steps that can
-// leave their remaining work for later, and Room enforces them.
+// leave their remaining work for later, and Capacity enforces them.
 const (
 	// recordsMax limits the record count. Writing this many records of about 100 bytes takes a few
 	// milliseconds.
@@ -10,9 +10,9 @@ const (
 	bytesMax = 256 << 10
 )
 
-// Room tracks the remaining capacity of a decision. Steps with unbounded work, such as offset
+// Capacity tracks the remaining capacity of a decision. Steps with unbounded work, such as offset
 // expiration, use it to stop early, so that their batches stay within the partition's size limit.
-type Room struct {
+type Capacity struct {
 	d     *Decision
 	limit int
 	// seen is the number of records already counted in bytes.
@@ -20,14 +20,14 @@ type Room struct {
 	scratch     []byte
 }
 
-// NewRoom returns a Room for d, given the partition's batch size limit. The Room is full at half
+// NewCapacity returns a Capacity for d, given the partition's batch size limit. The Capacity is full at half
 // that limit at the latest, so a caller can safely add a few records after each call to Full.
-func NewRoom(d *Decision, batchBytesMax int) *Room {
-	return &Room{d: d, limit: min(bytesMax, batchBytesMax/2)}
+func NewCapacity(d *Decision, batchBytesMax int) *Capacity {
+	return &Capacity{d: d, limit: min(bytesMax, batchBytesMax/2)}
 }
 
 // Full reports whether the step must stop. Each record is measured only once.
-func (r *Room) Full() bool {
+func (r *Capacity) Full() bool {
 	for ; r.seen < len(r.d.Records); r.seen++ {
 		record := r.d.Records[r.seen]
 		r.scratch = record.AppendKey(r.scratch[:0])

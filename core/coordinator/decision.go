@@ -14,12 +14,12 @@ type Decision struct {
 	// Producer, if set, is the producer whose open transaction contains Records. The records are then
 	// passed to ApplyOpen instead of Apply.
 	Producer *Producer
-	// Answers are sent once Records and all previously applied records are durable, because a response
+	// Responses are sent once Records and all previously applied records are durable, because a response
 	// may depend on either.
-	Answers []Answer
+	Responses []Response
 	// Volatile is set if the step also changed in-memory state, such as pending rebalance requests and
 	// their deadlines. If the write then fails, the machine no longer matches its log and must be
-	// reloaded. Without Volatile, a failed write only replaces Answers with errors.
+	// reloaded. Without Volatile, a failed write only replaces Responses with errors.
 	Volatile bool
 	// More is set if the step stopped at a work limit. The caller repeats the call once Records are
 	// applied. Other requests may be handled in between.
@@ -44,15 +44,15 @@ type Record interface {
 	AppendValue(dst []byte) []byte
 }
 
-// Answer is the response to one request.
-type Answer struct {
+// Response is the response to one request.
+type Response struct {
 	Ticket   Ticket
 	Response kmsg.Response
 }
 
-// Answer adds a response.
-func (d *Decision) Answer(t Ticket, response kmsg.Response) {
-	d.Answers = append(d.Answers, Answer{t, response})
+// Respond adds a response.
+func (d *Decision) Respond(t Ticket, response kmsg.Response) {
+	d.Responses = append(d.Responses, Response{t, response})
 }
 
 // Write adds records.
@@ -61,7 +61,7 @@ func (d *Decision) Write(records ...Record) { d.Records = append(d.Records, reco
 // Add appends the records and responses of other to d and merges its flags.
 func (d *Decision) Add(other Decision) {
 	d.Records = append(d.Records, other.Records...)
-	d.Answers = append(d.Answers, other.Answers...)
+	d.Responses = append(d.Responses, other.Responses...)
 	d.Volatile = d.Volatile || other.Volatile
 	d.More = d.More || other.More
 	d.Continues = d.Continues || other.Continues

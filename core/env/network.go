@@ -7,7 +7,7 @@ import (
 	"odradek/core/task"
 )
 
-// Network errors, passed to Door.Closed or returned by Dial and Listen.
+// Network errors, passed to ConnHandler.Closed or returned by Dial and Listen.
 var (
 	// ErrReset means that the peer or the network reset the connection.
 	ErrReset = errors.New("connection reset")
@@ -35,10 +35,10 @@ type Address string
 type Network interface {
 	// Listen accepts connections on an address. All shards of a node listen on the same address, and
 	// connections are distributed among them. Port 0 selects a free port; see Listener.Address.
-	Listen(at Address, options Options, door Door) (Listener, error)
-	// Dial connects to another node, blocking until the deadline at most. Door.Opened is not called
+	Listen(at Address, options Options, handler ConnHandler) (Listener, error)
+	// Dial connects to another node, blocking until the deadline at most. ConnHandler.Opened is not called
 	// for outbound connections.
-	Dial(t *task.Task, to Address, options Options, door Door, deadline kafka.Instant) (Conn, error)
+	Dial(t *task.Task, to Address, options Options, handler ConnHandler, deadline kafka.Instant) (Conn, error)
 	// LimitConnections limits the node's inbound connections across all shards and listeners, in total
 	// and per host. New connections over a limit are closed immediately; existing ones are kept. There
 	// is no limit until it is called.
@@ -73,7 +73,7 @@ type Options struct {
 	// them are closed with ErrEvicted.
 	InitialFrameBytesMax int
 	// TLS is the name of the listener whose certificates and TLS settings to use, or empty for
-	// plaintext. Door.Opened is called, and Dial returns, after the handshake. The simulator does not
+	// plaintext. ConnHandler.Opened is called, and Dial returns, after the handshake. The simulator does not
 	// encrypt.
 	TLS string
 	// Listener is the name by which ConnectionOverrides refer to a listener.
@@ -95,7 +95,7 @@ func (o *Options) InitialBufferedBytesMax() int64 {
 // FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
 type FrameLimiter interface {
 	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. The new limit covers all
-	// frames not yet delivered, because a frame's length is checked only after Door.Received has
+	// frames not yet delivered, because a frame's length is checked only after ConnHandler.Received has
 	// returned for the previous frame, and never while the connection is paused.
 	LiftFrameLimit()
 }
@@ -115,8 +115,8 @@ type Listener interface {
 	Close()
 }
 
-// Door handles connection events. The network calls it on the shard's thread, between tasks.
-type Door interface {
+// ConnHandler handles connection events. The network calls it on the shard's thread, between tasks.
+type ConnHandler interface {
 	// Opened is called when a connection is accepted.
 	Opened(c Conn)
 	// Received is called for each complete frame, in stream order. The callee owns the frame and must
@@ -136,7 +136,7 @@ type Conn interface {
 	Pause(paused bool)
 	// Unsent returns the number of queued bytes.
 	Unsent() int64
-	// Close closes the connection immediately. Door.Closed is called later.
+	// Close closes the connection immediately. ConnHandler.Closed is called later.
 	Close()
 	// CloseAfterSend closes the connection once all queued data has been sent.
 	CloseAfterSend()

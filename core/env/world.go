@@ -21,14 +21,14 @@ type World struct {
 	LogDirs []LogDir
 	Shards  Shards
 	Trace   Trace
-	// Beside runs CPU-bound work on a worker thread, if one is available, and blocks the task until it
+	// OnWorker runs CPU-bound work on a worker thread, if one is available, and blocks the task until it
 	// completes. Other tasks run in the meantime. The work must not use the World, or any data that
-	// other code accesses before Beside returns. If the task is cancelled, the work may continue.
+	// other code accesses before OnWorker returns. If the task is cancelled, the work may continue.
 	//
 	// Small steps on the shard are no substitute: on a busy CPU the kernel deschedules a thread
 	// that never sleeps, which delays acknowledgements. Sleeping for half of the time makes the
 	// work take three times as long. A job costs two thread switches.
-	Beside func(t *task.Task, work func())
+	OnWorker func(t *task.Task, work func())
 	// Halt stops the node as if its process were killed, and reports reason as the fatal error. Halt
 	// returns, but the shard receives no more events.
 	Halt func(reason error)

@@ -66,7 +66,7 @@ type corruptionTest struct {
 	ending  ending
 	// size is the data size of each entry. 0 means 100.
 	size   int
-	damage map[string][]kafka.Position
+	flips  map[string][]kafka.Position
 	remove string
 	// empty recreates the removed file with no contents.
 	empty    bool
@@ -80,62 +80,62 @@ func corruptionTests() []corruptionTest {
 	return []corruptionTest{
 		{name: "none", commits: 5, survived: 5},
 		{name: "the header of the last frame", commits: 5, survived: 4,
-			damage: map[string][]kafka.Position{"journal/0-1": {4*block + 9}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {4*block + 9}}},
 		{name: "an entry of the last frame", commits: 5, survived: 4, torn: true,
-			damage: map[string][]kafka.Position{"journal/0-1": {4*block + 70}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {4*block + 70}}},
 		{name: "the header of the last frame, sealed by quiet", commits: 5, ending: quiet,
 			corrupt: "journal/0-1 at 16384: corrupt frame is followed by entry 6 at 20480",
-			damage:  map[string][]kafka.Position{"journal/0-1": {4*block + 9}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {4*block + 9}}},
 		{name: "an entry of the last frame, sealed by a stop", commits: 5, ending: closed,
 			corrupt: "journal/0-1 at 16384: corrupt frame is followed by entry 6 at 20480",
-			damage:  map[string][]kafka.Position{"journal/0-1": {4*block + 70}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {4*block + 70}}},
 		{name: "the last frame of a file, sealed in the next", commits: 15, ending: quiet,
 			corrupt: "a file before journal/0-2 is missing or corrupt",
-			damage:  map[string][]kafka.Position{"journal/0-1": {14*block + 70}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {14*block + 70}}},
 		{name: "the only frame of a file, sealed", commits: 16, ending: quiet,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 17",
-			damage:  map[string][]kafka.Position{"journal/0-2": {70}}},
+			flips:   map[string][]kafka.Position{"journal/0-2": {70}}},
 		{name: "the only frame of all, sealed", commits: 1, ending: quiet,
 			corrupt: "journal/0-1 starts with a corrupt frame, followed by entry 2",
-			damage:  map[string][]kafka.Position{"journal/0-1": {70}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {70}}},
 		{name: "the seal", commits: 5, ending: quiet, survived: 5,
-			damage: map[string][]kafka.Position{"journal/0-1": {5*block + 9}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {5*block + 9}}},
 		{name: "the padding of a frame", commits: 5, survived: 5,
-			damage: map[string][]kafka.Position{"journal/0-1": {2*block + 4000}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {2*block + 4000}}},
 		{name: "the header of a middle frame", commits: 5,
 			corrupt: "journal/0-1 at 8192: corrupt frame is followed by entry 4 at 12288",
-			damage:  map[string][]kafka.Position{"journal/0-1": {2*block + 30}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {2*block + 30}}},
 		{name: "an entry of a middle frame", commits: 5,
 			corrupt: "journal/0-1 at 4096: corrupt frame",
-			damage:  map[string][]kafka.Position{"journal/0-1": {block + 100}}},
+			flips:   map[string][]kafka.Position{"journal/0-1": {block + 100}}},
 		{name: "the first header of the only file", commits: 5, corrupt: "starts with a corrupt frame",
-			damage: map[string][]kafka.Position{"journal/0-1": {0}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {0}}},
 		{name: "the first header of the second file", commits: 20,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 17",
-			damage:  map[string][]kafka.Position{"journal/0-2": {8}}},
+			flips:   map[string][]kafka.Position{"journal/0-2": {8}}},
 		{name: "the first entry of the second file", commits: 20,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 17",
-			damage:  map[string][]kafka.Position{"journal/0-2": {70}}},
+			flips:   map[string][]kafka.Position{"journal/0-2": {70}}},
 		{name: "the first header of the second file, its only frame", commits: 16, survived: 15,
-			damage: map[string][]kafka.Position{"journal/0-2": {8}}},
+			flips: map[string][]kafka.Position{"journal/0-2": {8}}},
 		{name: "the end of the first file", commits: 20, corrupt: "a file before journal/0-2 is missing",
-			damage: map[string][]kafka.Position{"journal/0-1": {14*block + 1}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {14*block + 1}}},
 		{name: "the first file is gone", commits: 20, remove: "journal/0-1",
 			corrupt: "a file before journal/0-2 is missing or corrupt: generation 2 starts at entry 16," +
 				" want generation 1"},
 		{name: "the first header of the second file, and the first is not full", commits: 8, size: 9000,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 7",
-			damage:  map[string][]kafka.Position{"journal/0-2": {8}}},
+			flips:   map[string][]kafka.Position{"journal/0-2": {8}}},
 		{name: "the first entry of the second file, and the first is not full", commits: 8, size: 9000,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 7",
-			damage:  map[string][]kafka.Position{"journal/0-2": {70}}},
+			flips:   map[string][]kafka.Position{"journal/0-2": {70}}},
 		{name: "the last frame before the end frame", commits: 8, size: 9000,
 			remove: "journal/0-2", corrupt: "journal/0-1 at 49152: corrupt frame",
-			damage: map[string][]kafka.Position{"journal/0-1": {12*block + 70}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {12*block + 70}}},
 		{name: "the end frame", commits: 8, size: 9000, survived: 8,
-			damage: map[string][]kafka.Position{"journal/0-1": {15*block + 8}}},
+			flips: map[string][]kafka.Position{"journal/0-1": {15*block + 8}}},
 		{name: "the base", commits: 5, corrupt: "checksum mismatch in journal/base",
-			damage: map[string][]kafka.Position{"journal/base": {12}}},
+			flips: map[string][]kafka.Position{"journal/base": {12}}},
 		{name: "the base is gone", commits: 5, remove: "journal/base",
 			corrupt: "journal/0-1 exists, but journal/base is missing"},
 	}
@@ -159,9 +159,9 @@ func TestCorruption(t *testing.T) {
 	for _, test := range slices.Concat(corruptionTests(), missingTests()) {
 		t.Run(test.name, func(t *testing.T) {
 			disk := written(t, test.commits, cmp.Or(test.size, 100), nil, test.ending)
-			for name, positions := range test.damage {
+			for name, positions := range test.flips {
 				for _, position := range positions {
-					if err := disk.Damage(name, position); err != nil {
+					if err := disk.Corrupt(name, position); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -275,7 +275,7 @@ func TestForgedFrameInsideEntryIsIgnored(t *testing.T) {
 	copy(data[block-64-48:], forged)
 	disk := written(t, 3, 0, data, killed)
 	// Tear the last commit: its first block is lost, but the forged one survives.
-	if err := disk.Damage("journal/0-1", 2*3*block+3); err != nil {
+	if err := disk.Corrupt("journal/0-1", 2*3*block+3); err != nil {
 		t.Fatal(err)
 	}
 	entries, _, err := replayAll(disk)

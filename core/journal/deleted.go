@@ -69,7 +69,7 @@ func (o *tombstones) Checkpoint(*task.Task) error {
 	for _, one := range o.list {
 		o.writer.journal.Append(Entry{Kind: Delete, Log: one.log, Base: one.base})
 	}
-	o.writer.Forget(mark)
+	o.writer.Retire(mark)
 	return nil
 }
 

@@ -22,8 +22,8 @@ var (
 	ErrTooLarge = errors.New("the entry is too large for the journal")
 )
 
-// ErrNoRoom means that the disk is too full to create a shard's journal.
-var ErrNoRoom = errors.New("not enough disk space for the journal of another shard")
+// ErrNoSpace means that the disk is too full to create a shard's journal.
+var ErrNoSpace = errors.New("not enough disk space for the journal of another shard")
 
 // ErrCorrupt means that durable journal data is corrupt. Replay does not repair it.
 var ErrCorrupt = errors.New("corrupt journal")
@@ -196,7 +196,7 @@ func Open(
 	}
 	err := j.openFiles(t)
 	if isFull(err) {
-		err = fmt.Errorf("%w: %w", ErrNoRoom, err)
+		err = fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open the journal of shard %d: %w", shard, err)

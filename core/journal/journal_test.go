@@ -103,7 +103,7 @@ func (c *counter) Checkpoint(t *task.Task) error {
 	state := make([]byte, c.stateBytes)
 	c.stateWritten += len(state)
 	c.writer.Append(journal.State, kafka.Offset(synced), 0, state, kafka.Offset(c.count))
-	c.writer.Forget(mark)
+	c.writer.Retire(mark)
 	return nil
 }
 

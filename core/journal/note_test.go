@@ -46,8 +46,8 @@ func noteTests() []noteTest {
 				journal.Note{Run: journal.Run{Number: run}, Shards: 2, Serves: true})
 		}
 	}
-	damaged := func(_ *task.Task, d *disktest.Disk) error {
-		return d.Damage("odradek.journal-needed", 2)
+	corrupted := func(_ *task.Task, d *disktest.Disk) error {
+		return d.Corrupt("odradek.journal-needed", 2)
 	}
 	return []noteTest{
 		{name: "all is there"},
@@ -61,8 +61,8 @@ func noteTests() []noteTest {
 		{name: "a file without entries is gone", modify: remove("1-2")},
 		{name: "the journal is an old one", modify: needs(3), wantErr: "it belongs to run 2"},
 		{name: "a run began and wrote no note", modify: needs(1)},
-		{name: "the note is damaged", modify: damaged},
-		{name: "the note is damaged and the journal is gone", modify: both(damaged, remove("")),
+		{name: "the note is damaged", modify: corrupted},
+		{name: "the note is damaged and the journal is gone", modify: both(corrupted, remove("")),
 			wantErr: "it does not exist"},
 	}
 }

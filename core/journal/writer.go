@@ -12,8 +12,8 @@ type Owner interface {
 	// tasks or from the committer, and must not block.
 	Flushed(end kafka.Offset)
 	// Checkpoint makes all earlier appends durable outside the journal. It calls Writer.Mark, syncs
-	// the log, appends a State and passes the mark to Writer.Forget. If it returns env.ErrNoSpace, it
-	// must not have called Forget, and the journal retries the checkpoint. Any other error fails the
+	// the log, appends a State and passes the mark to Writer.Retire. If it returns env.ErrNoSpace, it
+	// must not have called Retire, and the journal retries the checkpoint. Any other error fails the
 	// journal.
 	Checkpoint(t *task.Task) error
 }
@@ -100,16 +100,16 @@ func (w *Writer) append(e *Entry, end kafka.Offset) Sequence {
 	return sequence
 }
 
-// Mark is a position in the journal, for use with Forget. Entries appended after it go to files of
+// Mark is a position in the journal, for use with Retire. Entries appended after it go to files of
 // this generation or a later one.
 type Mark struct{ generation uint64 }
 
 // Mark returns the current position.
 func (w *Writer) Mark() Mark { return Mark{w.journal.current.generation} }
 
-// Forget declares that the log no longer needs its entries from before the mark. Their effects must
+// Retire declares that the log no longer needs its entries from before the mark. Their effects must
 // be durable elsewhere and recorded in a newer State.
-func (w *Writer) Forget(before Mark) {
+func (w *Writer) Retire(before Mark) {
 	if w.generation == 0 || w.generation >= before.generation {
 		return
 	}
@@ -126,9 +126,9 @@ func (w *Writer) Rest(state []byte) { w.RestPieces([][]byte{state}) }
 // RestPieces is Rest for a State in pieces.
 func (w *Writer) RestPieces(state [][]byte) { w.owner = &closedOwner{w, state} }
 
-// SayAgain rewrites the final State if Rest has been called. It serves a checkpoint that was
+// RewriteState rewrites the final State if Rest has been called. It serves a checkpoint that was
 // requested while the log was closing.
-func (w *Writer) SayAgain(t *task.Task) error {
+func (w *Writer) RewriteState(t *task.Task) error {
 	if r, closed := w.owner.(*closedOwner); closed {
 		return r.Checkpoint(t)
 	}
@@ -148,7 +148,7 @@ func (o *closedOwner) Flushed(kafka.Offset) {}
 func (o *closedOwner) Checkpoint(*task.Task) error {
 	mark := o.writer.Mark()
 	o.writer.AppendState(o.state, 0)
-	o.writer.Forget(mark)
+	o.writer.Retire(mark)
 	return nil
 }
 

@@ -167,10 +167,10 @@ func (l *Log) writeFailed(err error) error {
 	return err
 }
 
-// TakeRoom reserves disk space for consecutive appends with the given total size. It returns
+// ReserveSpace reserves disk space for consecutive appends with the given total size. It returns
 // env.ErrNoSpace if the disk is too full. If only the disk's emergency reserve is left, or the file
 // system cannot preallocate, it reserves nothing and only checks that the bytes can be written now.
-func (l *Log) TakeRoom(bytes int64) error {
+func (l *Log) ReserveSpace(bytes int64) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)
 	}

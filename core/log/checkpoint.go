@@ -52,7 +52,7 @@ func (l *Log) checkpoint(t *task.Task) error {
 		return nil
 	}
 	if l.closed {
-		return l.writer.SayAgain(t)
+		return l.writer.RewriteState(t)
 	}
 	mark := l.writer.Mark()
 	var before logstate.State
@@ -91,7 +91,7 @@ func (l *Log) checkpoint(t *task.Task) error {
 	} else {
 		l.journalEncoded(encoded)
 	}
-	l.writer.Forget(mark)
+	l.writer.Retire(mark)
 	return nil
 }
 

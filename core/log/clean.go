@@ -333,7 +333,7 @@ func (p *pass) visitOnWorker(
 	s *segment.Segment, at int64, chunk []byte, visit func(batch.Batch) error,
 ) error {
 	var err error
-	p.log.home.Beside(p.task, func() {
+	p.log.home.OnWorker(p.task, func() {
 		for len(chunk) > 0 {
 			var b batch.Batch
 			var rest []byte

@@ -331,7 +331,7 @@ func TestCorruptBatchStopsCompaction(t *testing.T) {
 			t.Fatal(err)
 		}
 		files := logFiles(t, disk)
-		if err := disk.Damage("orders-0/00000000000000000000.log", 100); err != nil {
+		if err := disk.Corrupt("orders-0/00000000000000000000.log", 100); err != nil {
 			t.Fatal(err)
 		}
 		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))

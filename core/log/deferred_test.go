@@ -143,7 +143,7 @@ func TestPaceSpreadsFirstAppendsOverTurns(t *testing.T) {
 		n.loop.AtTurnEnd(func() { inTurn = 0 })
 		for _, l := range logs {
 			n.home.Pace(tt)
-			suite.NoError(t, l.TakeRoom(100))
+			suite.NoError(t, l.ReserveSpace(100))
 			inTurn++
 			most = max(most, inTurn)
 		}

@@ -21,9 +21,9 @@ func TestFullDiskFailsOnlyTheAppend(t *testing.T) {
 	}
 }
 
-// If the disk cannot reserve space, TakeRoom tries a write instead. It fails only if that write
+// If the disk cannot reserve space, ReserveSpace tries a write instead. It fails only if that write
 // does, and leaves the file empty.
-func TestTakeRoomWithoutReservation(t *testing.T) {
+func TestReserveSpaceWithoutReservation(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		for _, want := range []error{nil, env.ErrNoSpace, nil} {
@@ -38,8 +38,8 @@ func TestTakeRoomWithoutReservation(t *testing.T) {
 				}
 				return nil
 			}
-			if err := l.TakeRoom(3000); !errors.Is(err, want) || l.Failed() != nil {
-				t.Fatalf("TakeRoom: %v, want %v; the log's failure: %v", err, want, l.Failed())
+			if err := l.ReserveSpace(3000); !errors.Is(err, want) || l.Failed() != nil {
+				t.Fatalf("ReserveSpace: %v, want %v; the log's failure: %v", err, want, l.Failed())
 			}
 			file, err := disk.Open(segment)
 			if err != nil || file.Size() != 0 {
@@ -123,7 +123,7 @@ func testCorruptIndex(t *testing.T, name string) {
 	}
 	for position := range 24 {
 		disk := written.Kill()
-		if err := disk.Damage(name, kafka.Position(position)); err != nil {
+		if err := disk.Corrupt(name, kafka.Position(position)); err != nil {
 			t.Fatal(err)
 		}
 		withLog(t, disk, config, func(tt *task.Task, _ *node, l *log.Log) {
@@ -250,11 +250,11 @@ func TestReadWithoutDescriptors(t *testing.T) {
 
 // recoveryTest is a change to the files while the node is down.
 type recoveryTest struct {
-	name   string
-	crash  bool // the node crashes instead of shutting down cleanly
-	damage func(disk *disktest.Disk) error
-	failed string // expected in the log's error
-	boot   string // expected in Recover's error
+	name    string
+	crash   bool // the node crashes instead of shutting down cleanly
+	corrupt func(disk *disktest.Disk) error
+	failed  string // expected in the log's error
+	boot    string // expected in Recover's error
 }
 
 func recoveryTests() []recoveryTest {
@@ -281,27 +281,27 @@ func recoveryTests() []recoveryTest {
 		}
 	}
 	return []recoveryTest{
-		{name: "nothing", damage: func(*disktest.Disk) error { return nil }},
-		{name: "index removed", damage: remove(first + ".index")},
-		{name: "time index removed", damage: remove(first + ".timeindex")},
-		{name: "index of the active segment removed", damage: remove(last + ".index")},
-		{name: "index truncated", damage: cut(first+".index", 9)},
-		{name: "time index grown", damage: grow(first + ".timeindex")},
-		{name: "index removed before a crash", crash: true, damage: remove(first + ".index")},
-		{name: "trailing garbage", damage: grow(last + ".log")},
-		{name: "trailing garbage after a crash", crash: true, damage: grow(last + ".log")},
-		{name: "saved States corrupt", damage: func(disk *disktest.Disk) error {
-			return disk.Damage("odradek.log-states", 100)
+		{name: "nothing", corrupt: func(*disktest.Disk) error { return nil }},
+		{name: "index removed", corrupt: remove(first + ".index")},
+		{name: "time index removed", corrupt: remove(first + ".timeindex")},
+		{name: "index of the active segment removed", corrupt: remove(last + ".index")},
+		{name: "index truncated", corrupt: cut(first+".index", 9)},
+		{name: "time index grown", corrupt: grow(first + ".timeindex")},
+		{name: "index removed before a crash", crash: true, corrupt: remove(first + ".index")},
+		{name: "trailing garbage", corrupt: grow(last + ".log")},
+		{name: "trailing garbage after a crash", crash: true, corrupt: grow(last + ".log")},
+		{name: "saved States corrupt", corrupt: func(disk *disktest.Disk) error {
+			return disk.Corrupt("odradek.log-states", 100)
 		}},
-		{name: "snapshot removed", damage: remove(last + ".snapshot")},
-		{name: "epochs removed", damage: remove("orders-0/leader-epoch-checkpoint")},
-		{name: "closed segment short", damage: cut(first+".log", 15_000),
+		{name: "snapshot removed", corrupt: remove(last + ".snapshot")},
+		{name: "epochs removed", corrupt: remove("orders-0/leader-epoch-checkpoint")},
+		{name: "closed segment short", corrupt: cut(first+".log", 15_000),
 			failed: first + ".log has 15000 bytes, "},
-		{name: "short last segment", damage: cut(last+".log", 10), failed: last + ".log has 10 bytes, "},
-		{name: "last segment removed", damage: remove(last + ".log"), failed: last + ".log is missing"},
-		{name: "closed segment short, with replay", crash: true, damage: cut(first+".log", 15_000),
+		{name: "short last segment", corrupt: cut(last+".log", 10), failed: last + ".log has 10 bytes, "},
+		{name: "last segment removed", corrupt: remove(last + ".log"), failed: last + ".log is missing"},
+		{name: "closed segment short, with replay", crash: true, corrupt: cut(first+".log", 15_000),
 			boot: "repair the directory, or move it away"},
-		{name: "base removed", crash: true, damage: remove("journal/base"),
+		{name: "base removed", crash: true, corrupt: remove("journal/base"),
 			boot: "but journal/base is missing"},
 	}
 }
@@ -337,7 +337,7 @@ func testRecovery(t *testing.T, test recoveryTest) {
 		}
 	})
 	disk = disk.Kill()
-	if err := test.damage(disk); err != nil {
+	if err := test.corrupt(disk); err != nil {
 		t.Fatal(err)
 	}
 	loop := task.NewLoop(0)
@@ -398,16 +398,16 @@ func TestLogWithoutJournal(t *testing.T) {
 	}{
 		{"intact", func(*disktest.Disk) error { return nil }, 100, ""},
 		{"torn at its end", func(disk *disktest.Disk) error {
-			return errors.Join(disk.Remove(shutdownMarker), disk.Damage(last, 17*623+100))
+			return errors.Join(disk.Remove(shutdownMarker), disk.Corrupt(last, 17*623+100))
 		}, 98, ""},
 		{"corrupt at its end after a clean shutdown", func(disk *disktest.Disk) error {
-			return disk.Damage(last, 17*623+100)
+			return disk.Corrupt(last, 17*623+100)
 		}, 0, "the shutdown was clean"},
 		{"corrupt below its recovery point", func(disk *disktest.Disk) error {
-			return disk.Damage(last, 3*623+100)
+			return disk.Corrupt(last, 3*623+100)
 		}, 0, last + " at 1869"},
 		{"corrupt before the last segment", func(disk *disktest.Disk) error {
-			return disk.Damage("orders-0/00000000000000000000.log", 500)
+			return disk.Corrupt("orders-0/00000000000000000000.log", 500)
 		}, 0, "orders-0/00000000000000000000.log at 0"},
 	}
 	for _, test := range tests {
@@ -488,7 +488,7 @@ func TestAnAbortMarkerDoesNotDependOnItsIndex(t *testing.T) {
 			}
 			return nil
 		}
-		mustAppend(t, l, batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, 7, 0, 1), 0)
+		mustAppend(t, l, batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, 1), 0)
 		disk.Before = nil
 		mustAppend(t, l, records(1, 100, 1), 0)
 		if batches, err := contents(tt, l); err != nil || len(batches) != 3 {

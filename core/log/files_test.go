@@ -65,9 +65,9 @@ func (f *filesTest) append(count int) {
 		built.Append(timestamp, nil, []byte("value"))
 		b := built.Build()
 		if i%12 == 4 || i%6 == 5 {
-			b = batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, id, 0, timestamp)
+			b = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, id, 0, timestamp)
 		} else if i%12 == 10 {
-			b = batch.BuildEndMarker(batch.Commit, batch.EndMarker{}, id, 0, timestamp)
+			b = batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, id, 0, timestamp)
 		}
 		b.SetBaseOffset(kafka.Offset(i))
 		b.SetLeaderEpoch(kafka.LeaderEpoch(i / 22))
@@ -134,19 +134,19 @@ func (f *filesTest) check() {
 	}
 }
 
-// damage is a way to corrupt a file. A nil result deletes it.
-type damage struct {
+// corruption is a way to corrupt a file. A nil result deletes it.
+type corruption struct {
 	name   string
 	change func([]byte) []byte
 }
 
-// damages returns a deletion, two truncations and a bit flip in every step-th byte.
-func damages(size, step int) []damage {
-	all := []damage{{"missing", func([]byte) []byte { return nil }},
+// corruptions returns a deletion, two truncations and a bit flip in every step-th byte.
+func corruptions(size, step int) []corruption {
+	all := []corruption{{"missing", func([]byte) []byte { return nil }},
 		{"empty", func(b []byte) []byte { return b[:0] }},
 		{"halved", func(b []byte) []byte { return b[:len(b)/2] }}}
 	for at := 0; at < size; at += step {
-		all = append(all, damage{fmt.Sprint("byte ", at), func(b []byte) []byte {
+		all = append(all, corruption{fmt.Sprint("byte ", at), func(b []byte) []byte {
 			b[at%len(b)] ^= 1 << (at % 3)
 			return b
 		}})
@@ -155,7 +155,7 @@ func damages(size, step int) []damage {
 }
 
 // corrupt damages a file, and returns its previous contents.
-func (f *filesTest) corrupt(disk *disktest.Disk, name string, h damage) []byte {
+func (f *filesTest) corrupt(disk *disktest.Disk, name string, h corruption) []byte {
 	good, err := disk.Bytes(name)
 	f.must(err)
 	if bad := h.change(bytes.Clone(good)); bad == nil {
@@ -168,11 +168,11 @@ func (f *filesTest) corrupt(disk *disktest.Disk, name string, h damage) []byte {
 	return bytes.Clone(good)
 }
 
-func eachDamage(t *testing.T, body func(f *filesTest, file string, h damage)) {
+func eachCorruption(t *testing.T, body func(f *filesTest, file string, h corruption)) {
 	for _, file := range []string{secondSegment + ".txnindex", secondSegment + ".index",
 		secondSegment + ".timeindex", secondSegment + ".snapshot", "orders-0/partition.metadata",
 		"orders-0/leader-epoch-checkpoint"} {
-		for _, h := range suite.Sample(damages(72, 5), 2) {
+		for _, h := range suite.Sample(corruptions(72, 5), 2) {
 			body(&filesTest{T: t, name: file + ", " + h.name}, file, h)
 		}
 	}
@@ -180,7 +180,7 @@ func eachDamage(t *testing.T, body func(f *filesTest, file string, h damage)) {
 
 func TestCorruptFilesAreIgnoredAndRebuilt(t *testing.T) {
 	for _, when := range []string{"running", "crashed", "stopped", "without a journal"} {
-		eachDamage(t, func(f *filesTest, file string, h damage) {
+		eachCorruption(t, func(f *filesTest, file string, h corruption) {
 			if when == "without a journal" && strings.HasSuffix(file, ".metadata") {
 				return // see TestTopicIDIsCorrectedFromTheMetadata
 			}
@@ -224,7 +224,7 @@ func TestCorruptFilesAreIgnoredAndRebuilt(t *testing.T) {
 }
 
 func TestTruncationAndAppendsSurviveCorruptFiles(t *testing.T) {
-	eachDamage(t, func(f *filesTest, file string, h damage) {
+	eachCorruption(t, func(f *filesTest, file string, h corruption) {
 		f.run(f.run(disktest.New(), func() {
 			f.fill()
 			f.log.CloseIdleFiles()
@@ -239,7 +239,7 @@ func TestTruncationAndAppendsSurviveCorruptFiles(t *testing.T) {
 }
 
 func TestMoveDoesNotHideCorruptFiles(t *testing.T) {
-	eachDamage(t, func(f *filesTest, file string, h damage) {
+	eachCorruption(t, func(f *filesTest, file string, h corruption) {
 		target := disktest.New()
 		f.run(disktest.New(), func() {
 			f.fill()
@@ -259,7 +259,7 @@ func TestMoveDoesNotHideCorruptFiles(t *testing.T) {
 
 func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 	var want []batch.Batch
-	for _, h := range slices.Insert(damages(34, 1), 0, damage{"intact", slices.Clone[[]byte]}) {
+	for _, h := range slices.Insert(corruptions(34, 1), 0, corruption{"intact", slices.Clone[[]byte]}) {
 		f := &filesTest{T: t, name: h.name}
 		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			f.task, f.node, f.log = tt, n, l
@@ -267,7 +267,7 @@ func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 				built := batch.NewBuilder().Transactional().Producer(transactional, 0, kafka.Sequence(i))
 				built.Append(1000, []byte("key"), []byte{byte(i)})
 				mustAppend(t, l, built.Build(), 0)
-				mustAppend(t, l, batch.BuildEndMarker(kind, batch.EndMarker{}, transactional, 0, 1000), 0)
+				mustAppend(t, l, batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, transactional, 0, 1000), 0)
 			}
 			f.must(l.Roll())
 			f.checkpoint()
@@ -299,7 +299,7 @@ func TestLongTransactionIndex(t *testing.T) {
 		}
 	}), func() {
 		f.check()
-		f.corrupt(f.node.disk, secondSegment+".txnindex", damages(5000, 4089)[4])
+		f.corrupt(f.node.disk, secondSegment+".txnindex", corruptions(5000, 4089)[4])
 		if f.check(); f.node.home.Rebuilt() != (log.RebuiltFiles{TransactionIndexes: 1}) {
 			t.Errorf("rebuilt %+v", f.node.home.Rebuilt())
 		}
@@ -315,7 +315,7 @@ func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 		f.log.DropChecksums()
 		f.must(f.node.close(f.task, f.log))
 	})
-	f.corrupt(disk, secondSegment+".txnindex", damages(10, 9)[4])
+	f.corrupt(disk, secondSegment+".txnindex", corruptions(10, 9)[4])
 	f.run(disk, func() {
 		if _, err := f.log.AbortedTransactions(nil, nil, 30, 31); !errors.Is(err, env.ErrCold) {
 			t.Errorf("a lookup that cannot wait returns %v", err)
@@ -335,7 +335,7 @@ func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 
 func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
 	f, id := &filesTest{T: t}, partition(0)
-	for _, h := range damages(43, 1)[3:] {
+	for _, h := range corruptions(43, 1)[3:] {
 		f.name = h.name
 		disk := f.run(disktest.New(), func() {
 			f.fill()
@@ -356,7 +356,7 @@ func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
 
 func TestScrubHandlesCorruptJournalFiles(t *testing.T) {
 	for _, file := range []string{"base", "base.copy", "0-1", "0-2"} {
-		for _, h := range damages(3*env.BlockSize, env.BlockSize+40) {
+		for _, h := range corruptions(3*env.BlockSize, env.BlockSize+40) {
 			if file == "0-1" && (h.name == "empty" || h.name == "halved") {
 				continue // the test disk cannot commit beyond the end of a file
 			}

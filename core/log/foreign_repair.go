@@ -53,7 +53,7 @@ func (l *Log) checkCopies(c *Corruption, copies []batch.Batch) error {
 	if !l.config.Compact && l.compaction.firstDirty <= s.Base {
 		return ErrDifferentCopy
 	}
-	s.Spans.Forget(digest.Range{From: c.Position, End: c.Position + c.Length})
+	s.Spans.Discard(digest.Range{From: c.Position, End: c.Position + c.Length})
 	l.integrity.digestsDropped = true
 	return nil
 }

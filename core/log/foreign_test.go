@@ -331,7 +331,7 @@ func correctTopicIDFrom(t *testing.T, number kafka.Partition) {
 	disk = disk.Kill()
 	other, _ := disk.Bytes(log.DirName("orders", number) + "/partition.metadata")
 	(&filesTest{T: t}).corrupt(disk, "audit-0/partition.metadata",
-		damage{"misdirected", func([]byte) []byte { return other }})
+		corruption{"misdirected", func([]byte) []byte { return other }})
 	withNode(t, disk, func(_ *task.Task, n *node) {
 		for i, name := range names {
 			if l, ok := n.recovered.Find(ids[i]); !ok || l.Dir != log.DirName(name, ids[i].Partition) {

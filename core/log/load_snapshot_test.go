@@ -59,7 +59,7 @@ func (s *snapshotTest) begin() {
 
 // commit ends the transaction with a new epoch, so that the current state has no trace of it.
 func (s *snapshotTest) commit() {
-	marker := batch.BuildEndMarker(batch.Commit, batch.EndMarker{}, 2, 1, s.node.clock.wall)
+	marker := batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, 2, 1, s.node.clock.wall)
 	mustAppend(s.T, s.log, marker, 0)
 }
 
@@ -74,7 +74,7 @@ func (s *snapshotTest) stop() { s.must(s.node.close(s.task, s.log)) }
 // misdirect replaces the snapshot by that of a log without producers.
 func (s *snapshotTest) misdirect() (good []byte) {
 	empty := func([]byte) []byte { return new(producer.Table).EncodeSnapshot(s.task) }
-	return s.corrupt(s.node.disk, snapshotFile, damage{change: empty})
+	return s.corrupt(s.node.disk, snapshotFile, corruption{change: empty})
 }
 
 func (s *snapshotTest) checkTruncation() {

@@ -28,8 +28,8 @@ type Home struct {
 	Clock   env.Clock
 	Random  env.Random
 	Journal *journal.Journal
-	// Beside runs work on a worker thread, as env.World.Beside does.
-	Beside func(t *task.Task, work func())
+	// OnWorker runs work on a worker thread, as env.World.OnWorker does.
+	OnWorker func(t *task.Task, work func())
 	// Recovered, if set, has begun the journal's run. It lets the journal forget deleted logs.
 	Recovered *Recovered
 	// OnFirstRecords, if set, is called whenever a log's end offset is about to rise above 0. It may
@@ -107,7 +107,7 @@ func limitsOf(w *env.World) limits {
 func NewHome(world *env.World, j *journal.Journal) *Home {
 	h := &Home{
 		Disk: world.Disk, Loop: world.Loop, Clock: world.Clock,
-		Random: world.Random.Fork("segment jitter"), Journal: j, Beside: world.Beside,
+		Random: world.Random.Fork("segment jitter"), Journal: j, OnWorker: world.OnWorker,
 		files: segment.NewPool(world.Disk,
 			world.Limit("scanned bytes", batch.HeaderSize, batchfile.StepBytes)),
 		limits: limitsOf(world), trace: world.Trace, log: world.Log,

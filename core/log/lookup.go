@@ -147,6 +147,6 @@ func (l *Log) searchBatch(
 	h := l.home
 	h.searching.Acquire(t, "another timestamp lookup")
 	defer h.searching.Release()
-	h.Beside(t, search)
+	h.OnWorker(t, search)
 	return found, err
 }

@@ -34,7 +34,7 @@ func TestLookupInCompressedBatches(t *testing.T) {
 	}
 	find := func(tt *task.Task, n *node, l *log.Log) {
 		running, left := 0, 2*records
-		n.home.Beside = func(tt *task.Task, work func()) {
+		n.home.OnWorker = func(tt *task.Task, work func()) {
 			if running++; running > 1 {
 				t.Error("two batches are searched at once")
 			}

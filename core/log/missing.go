@@ -52,16 +52,16 @@ func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format st
 	r.Missing = append(r.Missing, partition)
 }
 
-// ForgetLogs drops from r.Logs the logs for which keep returns false: those that the caller removed
+// DropLogs drops from r.Logs the logs for which keep returns false: those that the caller removed
 // or set aside instead of opening. If such a partition is assigned to this node again, it starts
 // empty.
-func (r *Recovered) ForgetLogs(keep func(partition kafka.TopicPartition) bool) {
+func (r *Recovered) DropLogs(keep func(partition kafka.TopicPartition) bool) {
 	r.Logs = slices.DeleteFunc(r.Logs, func(l *RecoveredLog) bool { return !keep(l.Partition) })
 }
 
-// ForgetMissing drops the missing logs of partitions that no longer exist.
-func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bool) {
-	r.forgottenTails = slices.DeleteFunc(slices.Clone(r.tailFiles), exists)
+// DropMissing drops the missing logs of partitions that no longer exist.
+func (r *Recovered) DropMissing(exists func(partition kafka.TopicPartition) bool) {
+	r.droppedTails = slices.DeleteFunc(slices.Clone(r.tailFiles), exists)
 	r.Missing = slices.DeleteFunc(r.Missing,
 		func(p kafka.TopicPartition) bool { return !exists(p) })
 	r.missing = slices.DeleteFunc(r.missing,
@@ -78,10 +78,10 @@ func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka
 	return textfile.OffsetOf(r.kafka.recovery, topic, partition)
 }
 
-// ForgetNamesake drops the recovery point of a partition whose log has not been created yet. Such
+// DropNamesake drops the recovery point of a partition whose log has not been created yet. Such
 // an entry can only belong to a deleted partition of the same name. It reports whether there was an
 // entry.
-func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool {
+func (r *Recovered) DropNamesake(topic string, partition kafka.Partition) bool {
 	at, found := textfile.FindEntry(r.kafka.recovery, topic, partition)
 	if found {
 		r.kafka.recovery = slices.Delete(r.kafka.recovery, at, at+1)
@@ -90,7 +90,7 @@ func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool
 }
 
 // RewriteRecoveryPoints writes the recovery point checkpoint without the entries that
-// ForgetNamesake dropped, because a later startup could not tell that they are stale. It ignores a
+// DropNamesake dropped, because a later startup could not tell that they are stale. It ignores a
 // full disk, so that the node still starts.
 //
 // Deprecated: The broker records which replicas have had records, and ignores stale entries.

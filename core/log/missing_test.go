@@ -147,7 +147,7 @@ func TestCreateRenamesStray(t *testing.T) {
 		}
 	})
 	disk = disk.Kill()
-	if err := disk.Damage("orders-0/partition.metadata", 0); err != nil {
+	if err := disk.Corrupt("orders-0/partition.metadata", 0); err != nil {
 		t.Fatal(err)
 	}
 	withNode(t, disk, func(tt *task.Task, n *node) {

@@ -130,7 +130,7 @@ func (a *arrival) Checkpoint(t *task.Task) error {
 	if a.encoded != nil {
 		mark := a.writer.Mark()
 		a.writer.AppendState(a.encoded, 0)
-		a.writer.Forget(mark)
+		a.writer.Retire(mark)
 	}
 	return nil
 }

@@ -79,13 +79,13 @@ func bootWith(
 		return nil, err
 	}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
-		Random: &counterRandom{}, Beside: runInline}, j)
+		Random: &counterRandom{}, OnWorker: runInline}, j)
 	n.home.Recovered = n.recovered
 	n.home.SetSpanBytes(4096)
 	return n, nil
 }
 
-// runInline implements env.World.Beside without a worker thread.
+// runInline implements env.World.OnWorker without a worker thread.
 func runInline(t *task.Task, work func()) {
 	work()
 	t.Yield()

@@ -62,7 +62,7 @@ func (d *scarceDisk) checkPeak(t *testing.T, what string, limit int) {
 func (n *node) limit(limit int) *scarceDisk {
 	disk := &scarceDisk{Disk: n.disk}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
-		Random: &counterRandom{}, Beside: runInline}, n.home.Journal)
+		Random: &counterRandom{}, OnWorker: runInline}, n.home.Journal)
 	n.home.LimitFiles(limit)
 	return disk
 }

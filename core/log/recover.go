@@ -41,9 +41,9 @@ type Recovered struct {
 	// later runs, because recreating them would hide the data loss.
 	Missing []kafka.TopicPartition
 	// missing has the States of the logs in Missing. They are carried over from run to run.
-	missing                   []*RecoveredLog
-	kafka                     checkpoints
-	tailFiles, forgottenTails []kafka.TopicPartition
+	missing                 []*RecoveredLog
+	kafka                   checkpoints
+	tailFiles, droppedTails []kafka.TopicPartition
 	// inBase has the logs whose States Begin has written, in order.
 	inBase []kafka.TopicPartition
 	// metadataEnd is the end offset of the metadata log in a discarded State, or 0.

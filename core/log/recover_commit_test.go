@@ -39,10 +39,10 @@ func TestRecoveryDistinguishesTornFromCorruptBatch(t *testing.T) {
 	}
 	const startupFails = kafka.NoOffset
 	for _, test := range []struct {
-		name   string
-		damage func(env.File) error
-		idle   time.Duration
-		end    kafka.Offset
+		name       string
+		corruption func(env.File) error
+		idle       time.Duration
+		end        kafka.Offset
 	}{
 		{"intact", write([]byte{'v'}), 0, 4},
 		{"missing sector", write(make([]byte, 512)), 0, 2},
@@ -65,7 +65,7 @@ func TestRecoveryDistinguishesTornFromCorruptBatch(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := errors.Join(test.damage(file), file.Close()); err != nil {
+			if err := errors.Join(test.corruption(file), file.Close()); err != nil {
 				t.Fatal(err)
 			}
 			// recover once here; withLog below recovers again and must get the same result

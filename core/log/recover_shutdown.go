@@ -61,7 +61,7 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	if err := r.saveStaleStates(past); err != nil {
 		return err
 	}
-	past.Forget()
+	past.Discard()
 	return nil
 }
 

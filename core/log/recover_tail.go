@@ -141,11 +141,11 @@ func completeSegment(t *task.Task, file env.File, start kafka.Position, tail []b
 }
 
 // removeUnusedTails removes the tail files of the logs that have been recovered, and of the
-// partitions that ForgetMissing has dropped.
+// partitions that DropMissing has dropped.
 func (r *Recovered) removeUnusedTails(disk env.Disk) (err error) {
 	for _, partition := range r.tailFiles {
 		l, found := r.Find(partition)
-		if found && l.Err == nil || !found && slices.Contains(r.forgottenTails, partition) {
+		if found && l.Err == nil || !found && slices.Contains(r.droppedTails, partition) {
 			err = errors.Join(err, fileio.RemoveIfExists(disk, tailName(partition)))
 		}
 	}

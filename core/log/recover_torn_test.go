@@ -26,13 +26,13 @@ func stopAndOverwrite(t *testing.T, foreign []byte) (disk *disktest.Disk, own []
 		suite.NoError(t, n.close(tt, l))
 	})
 	disk = disk.Kill()
-	damaged := slices.Concat(own...)
-	copy(damaged, foreign)
-	put(t, disk, firstSegment, damaged)
+	corrupted := slices.Concat(own...)
+	copy(corrupted, foreign)
+	put(t, disk, firstSegment, corrupted)
 	return disk, own
 }
 
-func TestADamagedShutdownMarkerKeepsTheStates(t *testing.T) {
+func TestACorruptShutdownMarkerKeepsTheStates(t *testing.T) {
 	for _, marker := range []string{"\x00\x00\x00", "version: 0\n", `{"version":0,"brokerEpoch":7,`,
 		`{"version":0,"brokerEpoch":1,"odradekStates":"earlier"}`} {
 		disk, own := stopAndOverwrite(t, foreignSegment(3, 50, 512))
@@ -52,7 +52,7 @@ func TestADamagedShutdownMarkerKeepsTheStates(t *testing.T) {
 	}
 }
 
-func TestADamagedShutdownMarkerDoesNotUndoKafkasDeletion(t *testing.T) {
+func TestACorruptShutdownMarkerDoesNotUndoKafkasDeletion(t *testing.T) {
 	disk, _ := stopAndOverwrite(t, nil)
 	put(t, disk, shutdownMarker, make([]byte, 30))
 	put(t, disk, "log-start-offset-checkpoint", []byte("0\n1\norders 0 2\n"))

@@ -38,12 +38,12 @@ func TestJournalCorruptedBetweenReads(t *testing.T) {
 	}
 	// recovered runs a recovery, corrupts the journal file at read number damaged (never if 0), and
 	// returns the number of reads.
-	recovered := func(damaged int) (readings int, err error) {
+	recovered := func(corrupted int) (readings int, err error) {
 		again := disk.Kill()
 		again.Before = func(op disktest.Op) error {
 			if op.Kind == "read" && op.Name == name && op.Length > env.BlockSize {
-				if readings++; readings == damaged {
-					return again.Damage(name, kafka.Position(last+100))
+				if readings++; readings == corrupted {
+					return again.Corrupt(name, kafka.Position(last+100))
 				}
 			}
 			return nil

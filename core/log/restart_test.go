@@ -150,7 +150,7 @@ func TestShardCountChanges(t *testing.T) {
 					t.Fatal(err)
 				}
 				homes = append(homes, log.NewHome(&env.World{Disk: disk, Loop: loop,
-					Clock: &clock{}, Random: &counterRandom{}, Beside: runInline}, j))
+					Clock: &clock{}, Random: &counterRandom{}, OnWorker: runInline}, j))
 			}
 			for i := range 7 {
 				n := &node{recovered: recovered, home: homes[i%shards]}
@@ -377,7 +377,7 @@ func TestScanKeepsCachedBatchesOfStaleState(t *testing.T) {
 // An offline log stays offline across restarts, and its files are not changed.
 func TestOfflineLogStaysOffline(t *testing.T) {
 	disk := foreign(t)
-	if err := disk.Damage("orders-0/00000000000000000000.log", 700); err != nil {
+	if err := disk.Corrupt("orders-0/00000000000000000000.log", 700); err != nil {
 		t.Fatal(err)
 	}
 	var before []byte
@@ -415,7 +415,7 @@ func TestScanDoesNotReopenATransaction(t *testing.T) {
 			suite.NoError(t, l.Roll())
 			second := keyed(batch.NewBuilder())
 			if ended {
-				second = batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, 7, 0, now)
+				second = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, now)
 			}
 			mustAppend(t, l, second, 1)
 			mustAppend(t, l, keyed(batch.NewBuilder()), 1)

@@ -133,7 +133,7 @@ func TestStartAtOnFullDisk(t *testing.T) {
 		deleted := kafka.Offset(rapid.IntRange(0, 3*batches).Draw(t, "deleted"))
 		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
 			Draw(t, "offset"))
-		room := rapid.IntRange(0, 12).Draw(t, "operations that have room")
+		allowed := rapid.IntRange(0, 12).Draw(t, "operations that have room")
 		// With 4000 producers, the log's State is so large that it needs a journal file of its own.
 		producers := rapid.SampledFrom([]int{0, 0, 0, 4000}).Draw(t, "producers")
 		disk, loop := disktest.New(), task.NewLoop(0)
@@ -151,7 +151,7 @@ func TestStartAtOnFullDisk(t *testing.T) {
 			until := tt.Now().Plus(10 * time.Second)
 			disk.Before = func(op disktest.Op) error {
 				if op.Kind == "create" || op.Kind == "write" || op.Kind == "preallocate" {
-					if room--; room < 0 && loop.Now() < until {
+					if allowed--; allowed < 0 && loop.Now() < until {
 						return env.ErrNoSpace
 					}
 				}

@@ -38,7 +38,7 @@ func (p *Peer) ExpectLazily(clusterID string, id kafka.BrokerID) *Peer {
 	return p.Expect(clusterID, id)
 }
 
-// responded records a response to Ask. After a connection's first response, it starts the identity
+// responded records a response to Request. After a connection's first response, it starts the identity
 // check that ExpectLazily deferred.
 func (p *Peer) responded(c *connection, timeout time.Duration) {
 	if c.responded {

@@ -35,9 +35,9 @@ var errInterrupted = errors.New("interrupted")
 
 // Peer is a client for one address of another node. It belongs to the shard that created it.
 type Peer struct {
-	// LogIn, if set, is called for each new connection, and again before its session expires.
-	LogIn LogIn
-	// Prepare replaces LogIn if the credentials come from an outside service. While it fails, an open
+	// Authenticator, if set, is called for each new connection, and again before its session expires.
+	Authenticator Authenticator
+	// Prepare replaces Authenticator if the credentials come from an outside service. While it fails, an open
 	// connection is used until its session ends.
 	Prepare Prepare
 	// TLS is passed as env.Options.TLS when the Peer dials.
@@ -91,7 +91,7 @@ func (p *Peer) Address() env.Address { return p.address }
 // Connected reports whether a connection is open.
 func (p *Peer) Connected() bool { return p.conn != nil }
 
-// Ask sends a request, in the version that VersionFor selects, and waits for the response. The
+// Request sends a request, in the version that VersionFor selects, and waits for the response. The
 // caller owns the response's memory until it calls Recycle.
 //
 // The deadline is not absolute. The time from the call to the deadline is used as an inactivity
@@ -99,7 +99,7 @@ func (p *Peer) Connected() bool { return p.conn != nil }
 // response is transferred.
 //
 // Errors wrap ErrGone. After a request has failed in flight, the connection is closed.
-func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
+func (p *Peer) Request(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
 	if err != nil {
@@ -194,7 +194,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 	}
 }
 
-// connection is one connection to a peer. It implements env.Door, the network's callback interface.
+// connection is one connection to a peer. It implements env.ConnHandler, the network's callback interface.
 type connection struct {
 	peer    *Peer
 	conn    env.Conn
@@ -208,7 +208,7 @@ type connection struct {
 	session
 	// expiresAt is when the connection is replaced; see unverifiedLifetime.
 	expiresAt kafka.Instant
-	// responded is set by the first response to Ask. served is set once that response is known to come
+	// responded is set by the first response to Request. served is set once that response is known to come
 	// from the expected node.
 	responded, served bool
 }
@@ -258,13 +258,13 @@ func (c *connection) end(cause error) {
 	}
 }
 
-// Opened implements env.Door; it is not called for connections that were dialed.
+// Opened implements env.ConnHandler; it is not called for connections that were dialed.
 func (c *connection) Opened(env.Conn) {}
 
-// Closed implements env.Door.
+// Closed implements env.ConnHandler.
 func (c *connection) Closed(_ env.Conn, cause error) { c.end(cause) }
 
-// Received implements env.Door. Responses arrive in request order.
+// Received implements env.ConnHandler. Responses arrive in request order.
 func (c *connection) Received(_ env.Conn, frame *env.Frame) {
 	payload := frame.Payload // the decoded response keeps references to payload
 	if !c.inPlace {

@@ -8,7 +8,7 @@ func (c *connection) streams() bool {
 		c.pending[0].request.Key() == kmsg.Fetch.Int16()
 }
 
-// FrameBuffer implements env.StreamingDoor.
+// FrameBuffer implements env.StreamingConnHandler.
 func (c *connection) FrameBuffer(size int) []byte {
 	if c.inPlace = c.streams() && size > 0; !c.inPlace {
 		return nil
@@ -16,7 +16,7 @@ func (c *connection) FrameBuffer(size int) []byte {
 	return c.peer.responses.take(size)
 }
 
-// FrameProgress implements env.StreamingDoor.
+// FrameProgress implements env.StreamingConnHandler.
 func (c *connection) FrameProgress(prefix []byte) {
 	if !c.streams() {
 		return

@@ -41,7 +41,7 @@ func (d *directory) needsRelief() bool { return d.Relieving && d.finalBytes > d.
 // still has its space, but must not undo a relief.
 func (b *broker) fits(part *partition, mark watermark) bool {
 	if part.reason == "" || !part.wasOn(b) {
-		return part.bytes <= b.room[mark]
+		return part.bytes <= b.headroom[mark]
 	}
 	at := part.before[position(part.before, b)].dir
 	if at == NoDir {
@@ -51,13 +51,13 @@ func (b *broker) fits(part *partition, mark watermark) bool {
 	return !dir.Relieving || dir.finalBytes+part.bytes <= dir.limit[low]
 }
 
-func (b *broker) updateRoom() {
+func (b *broker) updateHeadroom() {
 	if b.ReplicasMax > 0 && b.before.Replicas+b.arrivals >= b.ReplicasMax {
-		b.room = [2]int64{-1, -1}
+		b.headroom = [2]int64{-1, -1}
 		return
 	}
-	_, b.room[low] = b.roomiestDir(low)
-	_, b.room[high] = b.roomiestDir(high)
+	_, b.headroom[low] = b.roomiestDir(low)
+	_, b.headroom[high] = b.roomiestDir(high)
 }
 
 // roomiestDir returns the directory with the most space below a watermark, and that space. The
@@ -66,14 +66,14 @@ func (b *broker) roomiestDir(mark watermark) (int, int64) {
 	if len(b.dirs) == 0 {
 		return NoDir, math.MaxInt64
 	}
-	best, bestRoom := NoDir, int64(-1)
+	best, bestHeadroom := NoDir, int64(-1)
 	for i := range b.dirs {
 		dir := &b.dirs[i]
-		if room := dir.limit[mark] - dir.peakBytes; !dir.Closed && room > bestRoom {
-			best, bestRoom = i, room
+		if headroom := dir.limit[mark] - dir.peakBytes; !dir.Closed && headroom > bestHeadroom {
+			best, bestHeadroom = i, headroom
 		}
 	}
-	return best, bestRoom
+	return best, bestHeadroom
 }
 
 // diskPercent returns Load.DiskPercent.

@@ -56,7 +56,7 @@ func (p *planner) bestMarket(b *broker, stuck []bool) *market {
 		if !isHeavy {
 			heavy, light = partner, b
 		}
-		canTrade := heavy.reaches(light) && light.room[low] > p.band.tinyBytes
+		canTrade := heavy.reaches(light) && light.headroom[low] > p.band.tinyBytes
 		if stuck[partner.index] || !canTrade || !p.areFarApart(heavy, light) {
 			continue
 		}

@@ -25,7 +25,7 @@ func (p *planner) shedReplicas(from *broker, recipients []*broker) bool {
 		if gap <= p.band.countGapMax {
 			break
 		}
-		if to.room[low] < 0 || !from.reaches(to) {
+		if to.headroom[low] < 0 || !from.reaches(to) {
 			continue
 		}
 		moved := 0

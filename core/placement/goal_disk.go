@@ -110,10 +110,10 @@ func (p *planner) canEvict(part *partition, from *broker, local bool, racks []*b
 		return false
 	}
 	if local {
-		_, room := from.roomiestDir(low)
-		return part.bytes <= room
+		_, headroom := from.roomiestDir(low)
+		return part.bytes <= headroom
 	}
-	suits := func(b *broker) bool { return part.bytes <= b.room[low] && part.keepsRacks(from, b) }
+	suits := func(b *broker) bool { return part.bytes <= b.headroom[low] && part.keepsRacks(from, b) }
 	return slices.ContainsFunc(racks, suits) && slices.ContainsFunc(p.open, func(b *broker) bool {
 		return suits(b) && b.accepts(part) && b.fits(part, low)
 	})
@@ -122,7 +122,7 @@ func (p *planner) canEvict(part *partition, from *broker, local bool, racks []*b
 // evict moves a replica out of its directory, unless earlier moves have taken its destinations.
 func (p *planner) evict(part *partition, from *broker, local bool) {
 	if local {
-		if dir, room := from.roomiestDir(low); room >= part.bytes {
+		if dir, headroom := from.roomiestDir(low); headroom >= part.bytes {
 			p.put(part, from, replica{from, dir}, ForDisk)
 		}
 		return

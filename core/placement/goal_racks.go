@@ -47,7 +47,7 @@ func (p *planner) repairRacks() {
 func (p *planner) roomiestOfRacks(mark watermark) []*broker {
 	best := make([]*broker, p.racks.count)
 	for _, b := range p.open {
-		if best[b.rack] == nil || b.room[mark] > best[b.rack].room[mark] {
+		if best[b.rack] == nil || b.headroom[mark] > best[b.rack].headroom[mark] {
 			best[b.rack] = b
 		}
 	}

@@ -24,8 +24,8 @@ type spreader struct {
 	offers [][]*partition
 	// barredRacks has the racks to which none of those can go.
 	barredRacks [][]bool
-	// refused marks the brokers that can take nothing from the current donor.
-	refused []bool
+	// rejected marks the brokers that can take nothing from the current donor.
+	rejected []bool
 	// owed is how far the replicas that a broker has received fall short of their topics' means.
 	owed []int64
 }
@@ -33,7 +33,7 @@ type spreader struct {
 func (p *planner) spreadTopics() {
 	count := len(p.brokers)
 	s := spreader{planner: p, counts: make([]int32, count), offers: make([][]*partition, count),
-		refused: make([]bool, count), owed: make([]int64, count), least: make([]int32, p.racks.count)}
+		rejected: make([]bool, count), owed: make([]int64, count), least: make([]int32, p.racks.count)}
 	for range count {
 		s.barredRacks = append(s.barredRacks, make([]bool, p.racks.count))
 	}
@@ -122,12 +122,12 @@ func (s *spreader) donate(from *broker) bool {
 	if len(offers) == 0 || s.counts[from.index]-2 < s.least[from.rack] {
 		return false
 	}
-	clear(s.refused)
+	clear(s.rejected)
 	for to := s.recipient(from); to != nil; to = s.recipient(from) {
 		if s.give(from, to) {
 			return true
 		}
-		s.refused[to.index] = true
+		s.rejected[to.index] = true
 		mayEnter := func(part *partition) bool {
 			return part.keepsRacks(from, to) && (!s.freeOnly || part.mayRedirect(from, to.rack))
 		}
@@ -149,13 +149,13 @@ func (s *spreader) recipient(from *broker) *broker {
 	smallest := s.offers[from.index][0].bytes
 	var best *broker
 	for _, b := range s.open {
-		if s.counts[b.index] > countMax || barred[b.rack] || s.refused[b.index] {
+		if s.counts[b.index] > countMax || barred[b.rack] || s.rejected[b.index] {
 			continue
 		}
 		if b.rack != from.rack && !s.topic.crossesRacks {
 			continue
 		}
-		if b.room[low] >= smallest && (best == nil || s.hasLess(b, best)) {
+		if b.headroom[low] >= smallest && (best == nil || s.hasLess(b, best)) {
 			best = b
 			countMax = s.counts[b.index]
 		}

@@ -41,8 +41,8 @@ type broker struct {
 	index int
 	rack  int
 	dirs  []directory
-	// room is the size of the largest replica that fits below each watermark, or negative.
-	room [2]int64
+	// headroom is the size of the largest replica that fits below each watermark, or negative.
+	headroom [2]int64
 	// held has a bit for each of planner.partitions.
 	held     []uint64
 	replicas int
@@ -107,7 +107,7 @@ func newPlanner(c Cluster, o Options) *planner {
 	p.addTopics()
 	for i, load := range p.loads() {
 		p.brokers[i].before = load
-		p.brokers[i].updateRoom()
+		p.brokers[i].updateHeadroom()
 	}
 	p.scratch = make([]int32, len(p.brokers))
 	p.mates = make([]int, p.racks.count)

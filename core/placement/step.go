@@ -14,8 +14,8 @@ func (p *planner) move(part *partition, from, to *broker, reason Reason) {
 		p.put(part, from, part.before[at], reason)
 		return
 	}
-	dir, room := to.roomiestDir(low)
-	if room < part.bytes {
+	dir, headroom := to.roomiestDir(low)
+	if headroom < part.bytes {
 		dir, _ = to.roomiestDir(high)
 	}
 	p.put(part, from, replica{to, dir}, reason)
@@ -60,7 +60,7 @@ func (part *partition) account(r replica, sign int) {
 			dir.peakBytes += int64(sign) * part.bytes
 		}
 	}
-	r.updateRoom()
+	r.updateHeadroom()
 }
 
 func (part *partition) swap(i, j int) { part.now[i], part.now[j] = part.now[j], part.now[i] }
@@ -126,7 +126,7 @@ func (p *planner) destination(part *partition, from *broker, allowed func(*broke
 		p.mates[r.rack] += oneIf(r.broker != from && !part.isLost(r.broker))
 	}
 	for _, b := range p.open {
-		r := rank(p.mates[b.rack]).thenIf(b.room[low] < part.bytes).then(int(counts[b.index]))
+		r := rank(p.mates[b.rack]).thenIf(b.headroom[low] < part.bytes).then(int(counts[b.index]))
 		better := best == nil || r < bestRank || (r == bestRank && p.compareLoad(part.bytes, b, best) < 0)
 		if better && b.accepts(part) && allowed(b) {
 			best, bestRank = b, r

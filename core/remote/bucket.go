@@ -29,8 +29,8 @@ const (
 type Bucket struct {
 	Store  env.ObjectStore
 	Random env.Random
-	// Beside runs work on another thread, as env.World.Beside does. If nil, the caller runs it.
-	Beside func(t *task.Task, work func())
+	// OnWorker runs work on another thread, as env.World.OnWorker does. If nil, the caller runs it.
+	OnWorker func(t *task.Task, work func())
 	// PageEntries is the number of entries that Append moves into a page, or 0 for DefaultPageEntries.
 	PageEntries int
 	// ChunkBytes is the size of the chunks of an index, or 0 for DefaultChunkBytes.
@@ -63,11 +63,11 @@ func (b *Bucket) retry(t *task.Task, request func(attempt int) error) error {
 	}
 }
 
-func (b *Bucket) beside(t *task.Task, work func()) {
-	if b.Beside == nil {
+func (b *Bucket) onWorker(t *task.Task, work func()) {
+	if b.OnWorker == nil {
 		work()
 	} else {
-		b.Beside(t, work)
+		b.OnWorker(t, work)
 	}
 }
 

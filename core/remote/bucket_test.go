@@ -96,7 +96,7 @@ func TestProbeSurvivesFaultsAndRunsOnce(t *testing.T) {
 	})
 }
 
-func TestDamageIsNeverReturnedAsData(t *testing.T) {
+func TestCorruptionIsNeverReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	w.run(func(t *task.Task) {
 		m := w.commit(t, Segment{Batches: plain(0, 1, 2)}, Segment{Batches: plain(2, 1, 2)})

@@ -29,7 +29,7 @@ func (b *Bucket) Index(t *task.Task, m *Manifest, e Entry) (Index, error) {
 func (b *Bucket) DeriveIndex(t *task.Task, s *Segment) Index {
 	x := Index{Chunks: s.Chunks, Aborted: s.Aborted}
 	if len(x.Chunks) == 0 {
-		b.beside(t, func() { x.Chunks = divide(s.Batches, b.chunkBytes()) })
+		b.onWorker(t, func() { x.Chunks = divide(s.Batches, b.chunkBytes()) })
 	}
 	return x
 }
@@ -114,7 +114,7 @@ func (b *Bucket) readRange(t *task.Task, e Entry, q env.RangeRequest,
 		if r.Size != e.Size || int64(len(r.Data)) != q.Length {
 			return fmt.Errorf("%w: it does not have %d bytes", ErrCorrupt, e.Size)
 		}
-		b.beside(t, func() { err = verify(r.Data) })
+		b.onWorker(t, func() { err = verify(r.Data) })
 		return err
 	})
 	return wrap("read", q.Key, err)

@@ -71,7 +71,7 @@ func (b *Bucket) Prepare(t *task.Task, s Segment, base kafka.Offset, w Writer,
 	u = &Upload{Entry: Entry{Name: Name{Base: base, End: base, Writer: w, Random: b.Random.Uint64()},
 		HasProducers: s.Producers != nil, Segments: 1, Bytes: int64(len(s.Batches)),
 		MaxTimestamp: kafka.NoTimestamp, Uploaded: now}}
-	b.beside(t, func() {
+	b.onWorker(t, func() {
 		if err = u.scan(s.Batches); err == nil {
 			s.Chunks = nil
 			if u.Entry.Bytes > b.chunkBytes() {
@@ -93,7 +93,7 @@ func (b *Bucket) Reproduce(t *task.Task, s Segment, e Entry) *Upload {
 	}
 	if u.Entry.Size > e.Size {
 		s.Chunks = nil
-		b.beside(t, func() {
+		b.onWorker(t, func() {
 			u.data = s.encode()
 			u.Entry.Checksum = textsum.Sum(u.data)
 		})
@@ -173,7 +173,7 @@ func (b *Bucket) Download(t *task.Task, m *Manifest, e Entry, buffer []byte) (
 		if buffer = nil; errors.Is(err, env.ErrTooLarge) {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		} else if err == nil {
-			b.beside(t, func() { s, err = DecodeSegment(e, o.Data) })
+			b.onWorker(t, func() { s, err = DecodeSegment(e, o.Data) })
 		}
 		return err
 	})

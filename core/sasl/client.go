@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// ErrRefused is wrapped in the error that LogIn returns if the server rejects the credentials or
+// ErrRejected is wrapped in the error that Authenticator returns if the server rejects the credentials or
 // the mechanism.
-var ErrRefused = errors.New("authentication failed")
+var ErrRejected = errors.New("authentication failed")
 
 // acknowledgeRejection is the client's reply to an OAUTHBEARER error status (RFC 7628).
 const acknowledgeRejection = "\x01"
@@ -32,19 +32,19 @@ type Client struct {
 	Nonce   string
 	// Begun, if set, is an exchange with a ticket or token, and replaces the user and password.
 	Begun *env.Authentication
-	// Ask sends a request over the connection and returns its response.
-	Ask func(kmsg.Request) (kmsg.Response, error)
+	// Request sends a request over the connection and returns its response.
+	Request func(kmsg.Request) (kmsg.Response, error)
 }
 
-// LogIn authenticates with SaslHandshake and SaslAuthenticate. It returns the session lifetime in
+// Authenticate authenticates with SaslHandshake and SaslAuthenticate. It returns the session lifetime in
 // milliseconds, or 0 for no limit.
-func (c Client) LogIn() (sessionMs int64, err error) {
-	response, err := c.Ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
+func (c Client) Authenticate() (sessionMs int64, err error) {
+	response, err := c.Request(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
 	if err != nil {
 		return 0, err
 	}
 	if r := response.(*kmsg.SASLHandshakeResponse); r.ErrorCode != 0 {
-		return 0, fmt.Errorf("%w: %w: the listener supports the mechanisms %q", ErrRefused,
+		return 0, fmt.Errorf("%w: %w: the listener supports the mechanisms %q", ErrRejected,
 			kafka.ErrorCode(r.ErrorCode), r.SupportedMechanisms)
 	}
 	if c.Begun != nil {
@@ -52,13 +52,13 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 	}
 	session, message, err := c.mechanism().Authenticate(context.Background(), "")
 	for done := false; !done && err == nil; {
-		response, err = c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
+		response, err = c.Request(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
 		if err != nil {
 			return 0, err
 		}
 		r := response.(*kmsg.SASLAuthenticateResponse)
 		if r.ErrorCode != 0 || string(r.SASLAuthBytes) == invalidToken {
-			return 0, fmt.Errorf("%w: user %q, mechanism %s", ErrRefused, c.User, c.Mechanism)
+			return 0, fmt.Errorf("%w: user %q, mechanism %s", ErrRejected, c.User, c.Mechanism)
 		}
 		sessionMs = r.SessionLifetimeMillis
 		done, message, err = session.Challenge(r.SASLAuthBytes)
@@ -69,7 +69,7 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 // complete sends the messages of c.Begun.
 func (c Client) complete() (sessionMs int64, err error) {
 	for done, message := false, c.Begun.First; !done || len(message) > 0; {
-		response, err := c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
+		response, err := c.Request(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
 		if err != nil {
 			return 0, err
 		}
@@ -78,7 +78,7 @@ func (c Client) complete() (sessionMs int64, err error) {
 		switch {
 		case r.ErrorCode != 0:
 			c.Begun.Rejected()
-			return 0, fmt.Errorf("%w: mechanism %s: the other node's log has the cause", ErrRefused,
+			return 0, fmt.Errorf("%w: mechanism %s: the other node's log has the cause", ErrRejected,
 				c.Mechanism)
 		case done:
 			return sessionMs, nil

@@ -70,22 +70,22 @@ func logIn(t *testing.T, as config.Login, byToken bool) (user string) {
 
 func logInAt(t *testing.T, server Server, as config.Login, byToken bool) (user string) {
 	x := server.Begin(as.Mechanism, "server")
-	ask := func(q kmsg.Request) (kmsg.Response, error) {
+	request := func(q kmsg.Request) (kmsg.Response, error) {
 		message, is := q.(*kmsg.SASLAuthenticateRequest)
 		if !is {
 			return q.ResponseKind(), nil
 		}
 		r := x.Step(message.SASLAuthBytes, newStore(), now)
 		if r.Failure != nil {
-			return nil, ErrRefused
+			return nil, ErrRejected
 		}
 		if r.Identity != nil {
 			user = r.Identity.Principal.Name
 		}
 		return &kmsg.SASLAuthenticateResponse{SASLAuthBytes: r.Reply}, nil
 	}
-	_, err := Client{Login: as, ByToken: byToken, Nonce: "client", Ask: ask}.LogIn()
-	if user != "" && err != nil || user == "" && !errors.Is(err, ErrRefused) {
+	_, err := Client{Login: as, ByToken: byToken, Nonce: "client", Request: request}.Authenticate()
+	if user != "" && err != nil || user == "" && !errors.Is(err, ErrRejected) {
 		t.Errorf("the server has let in %q, and the client says: %v", user, err)
 	}
 	return user

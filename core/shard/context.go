@@ -36,10 +36,10 @@ type Context struct {
 	MetadataStalled, Withdrawn bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error
-	// Refuse halts the node like World.Halt, and is called on shard 0. During startup it first closes
+	// Abort halts the node like World.Halt, and is called on shard 0. During startup it first closes
 	// the log directories so that Apache Kafka can open them. The caller must therefore stop its work
 	// after the call, while the directories are being closed.
-	Refuse func(reason error)
+	Abort func(reason error)
 	// Counters is nil without metrics.listener.
 	Counters *Counters
 	// Observer is nil in production.
@@ -61,7 +61,7 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 		return nil, err
 	}
 	c := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
-		Refuse: w.Halt, Clock: walltime.Guard(w.Clock)}
+		Abort: w.Halt, Clock: walltime.Guard(w.Clock)}
 	w.Clock = c.Clock
 	c.Observer, _ = w.Trace.(Observer)
 	if node.MetricsListener != "" {

@@ -35,7 +35,7 @@ func (c *Context) Compute(t *task.Task, size int, work func()) {
 		work()
 		return
 	}
-	c.World.Beside(t, work)
+	c.World.OnWorker(t, work)
 }
 
 // Entries estimates the number of partitions, settings, ACLs and other entries of an image.

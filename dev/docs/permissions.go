@@ -13,12 +13,12 @@ func permissionsTable() string {
 	var out strings.Builder
 	out.WriteString("\n## Permissions\n\n" +
 		"The ACL operations that each API requires when an [authorizer](../operate/security.md)" +
-		" is\nenabled, from `core/wire/rights.go`. The APIs at the end are available only on the\n" +
+		" is\nenabled, from `core/wire/permissions.go`. The APIs at the end are available only on the\n" +
 		"controller listener.\n\n" +
 		"| key | API | cluster | transactional ID | group | topic | alternative on the cluster |" +
 		" notes |\n|--:|---|---|---|---|---|---|---|\n")
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
-		r := wire.RightsOf(api.Key)
+		r := wire.PermissionsOf(api.Key)
 		fmt.Fprintf(&out, "| %d | %s |", api.Key, api.Name)
 		columns := []acl.Operation{r.Cluster, r.TransactionalID, r.Group, r.Topic, r.Instead}
 		for _, needed := range columns {

@@ -55,8 +55,8 @@ func (j *judgeRun) run(command *cobra.Command, names []string) error {
 	}
 	broker.Apache = true
 	begin := time.Now()
-	judge := model.NewJudge("", broker)
-	transport := &frames.Transport{Transport: tcpTransport{j.to.bootstrap}, Judge: judge,
+	checker := model.NewChecker("", broker)
+	transport := &frames.Transport{Transport: tcpTransport{j.to.bootstrap}, Check: checker,
 		Now:  func() kafka.Instant { return kafka.Instant(time.Since(begin)) },
 		Wall: func() kafka.Timestamp { return kafka.Timestamp(time.Now().UnixMilli()) },
 		Wrong: func(err error) {
@@ -67,7 +67,7 @@ func (j *judgeRun) run(command *cobra.Command, names []string) error {
 		err = j.play(transport, names)
 	} else {
 		err = (&frames.Drawn{Transport: transport, Seed: j.seed, Tag: j.to.tag,
-			APIs: apisNamed(names)}).Ask(j.count)
+			APIs: apisNamed(names)}).Send(j.count)
 	}
 	if err == nil && j.mismatches > 0 {
 		err = fmt.Errorf("%d responses do not match the model", j.mismatches)

@@ -25,8 +25,8 @@ import (
 // verdict. A violation is a bug in one of the two, not in the broker.
 const SecondOpinion = "second-opinion"
 
-// SecondOpinionPromise describes the guarantee that a SecondOpinion violation breaks.
-const SecondOpinionPromise = "The checks and a search through all orders come to one verdict."
+// SecondOpinionGuarantee describes the guarantee that a SecondOpinion violation breaks.
+const SecondOpinionGuarantee = "The checks and a search through all orders come to one verdict."
 
 const (
 	// windowOperationsMin is the minimum number of operations in a window. In a smaller window, the
@@ -51,9 +51,9 @@ type Search struct {
 	// OperationsMax limits the number of operations searched; 0 means no limit. It does not apply to
 	// partitions that fail a check.
 	OperationsMax int
-	// Patience is the timeout of one attempt to search a window. If two attempts time out, the window
+	// Timeout is the timeout of one attempt to search a window. If two attempts time out, the window
 	// is undecided. Zero means no timeout.
-	Patience time.Duration
+	Timeout time.Duration
 	// windowMin, if non-zero, overrides windowOperationsMin.
 	windowMin int
 }
@@ -109,9 +109,9 @@ func (s Search) run(all []*view, checks []Check) (Verdict, Searched) {
 // Order searches for a linearization of operations under a model. It retries once after a timeout,
 // because the time may have passed while the process was suspended.
 func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
-	result := porcupine.CheckOperationsTimeout(model, all, s.Patience)
+	result := porcupine.CheckOperationsTimeout(model, all, s.Timeout)
 	if result == porcupine.Unknown {
-		result = porcupine.CheckOperationsTimeout(model, all, s.Patience)
+		result = porcupine.CheckOperationsTimeout(model, all, s.Timeout)
 	}
 	return result
 }
@@ -142,7 +142,7 @@ func compare(windows []*window, verdict *Verdict) {
 		observed := fmt.Sprintf(format, args...)
 		verdict.Violations = append(verdict.Violations, Violation{
 			Check: SecondOpinion, Sentence: v.name + ": " + observed, About: v.name,
-			Expected: SecondOpinionPromise, Came: observed})
+			Expected: SecondOpinionGuarantee, Came: observed})
 	}
 	for first := 0; first < len(windows); {
 		v, whole := windows[first].view, true

@@ -138,7 +138,7 @@ func TestSearchTimeout(t *testing.T) {
 		}
 	}
 	list(100*groups+1, 100*groups+2, 99)
-	verdict, searched := Search{windowMin: windowOperationsMax, Patience: time.Nanosecond}.run(
+	verdict, searched := Search{windowMin: windowOperationsMax, Timeout: time.Nanosecond}.run(
 		views(h), blindChecks())
 	if verdict.Result != Undecided || searched.Windows != 1 ||
 		!strings.Contains(verdict.Open[0], "timed out") {

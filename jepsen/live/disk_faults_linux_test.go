@@ -337,7 +337,7 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 	for _, p := range all {
 		// A node may have exited on contact with the second cluster. It is restarted below.
 		if err := p.Ended(); err != nil {
-			c.t.Logf("node %d: %s", p.Self.ID, p.Said()[strings.LastIndex(p.Said(), "\n")+1:])
+			c.t.Logf("node %d: %s", p.Self.ID, p.OutputTail()[strings.LastIndex(p.OutputTail(), "\n")+1:])
 		}
 	}
 	return c.cluster.start(ctx)

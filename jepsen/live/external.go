@@ -95,7 +95,7 @@ func (p *Process) format(ctx context.Context) error {
 	<-tool.Done()
 	if !tool.State().Success() {
 		return fmt.Errorf("format the storage of %s: %v; its log ends with: %s", p.name(),
-			tool.State(), p.Said())
+			tool.State(), p.OutputTail())
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (p *Process) stopExternal(ctx context.Context) error {
 	}
 	if code := p.session.State().ExitCode(); code > 0 && code != 128+int(syscall.SIGTERM) {
 		return fmt.Errorf("%s did not shut down cleanly (exit status %d); its log ends with: %s",
-			p.name(), code, p.Said())
+			p.name(), code, p.OutputTail())
 	}
 	return nil
 }

@@ -13,15 +13,15 @@ import (
 // Harm is the fault that a Failover injects.
 type Harm string
 
-// The faults. LeaderKilled, LeaderFrozen and LeaderCutOff target the leader of a topic partition.
+// The faults. LeaderKilled, LeaderFrozen and LeaderIsolated target the leader of a topic partition.
 const (
 	// LeaderKilled is kill -9.
 	LeaderKilled Harm = "kill"
 	// LeaderFrozen pauses the leader with SIGSTOP until it has been replaced.
 	LeaderFrozen Harm = "freeze"
-	// LeaderCutOff cuts the leader's connections to the other nodes until it has been replaced.
+	// LeaderIsolated cuts the leader's connections to the other nodes until it has been replaced.
 	// Clients can still reach it.
-	LeaderCutOff Harm = "cut"
+	LeaderIsolated Harm = "cut"
 	// ControllerKilled is kill -9 of the active controller.
 	ControllerKilled Harm = "controller"
 	// Restarted is a rolling restart: each round shuts down the next node cleanly and starts it.
@@ -30,7 +30,7 @@ const (
 
 // Harms returns all faults.
 func Harms() []Harm {
-	return []Harm{LeaderKilled, LeaderFrozen, LeaderCutOff, ControllerKilled, Restarted}
+	return []Harm{LeaderKilled, LeaderFrozen, LeaderIsolated, ControllerKilled, Restarted}
 }
 
 // Failover measures how long a cluster is unavailable for writes and metadata changes after a
@@ -65,7 +65,7 @@ type failoverRun struct {
 // [Failover.Compare] for ordinary clients. It returns an error if a record fails permanently or the
 // cluster does not recover.
 //
-// On two cores, the median pause was 1.5 s for LeaderCutOff, 0.2 s for ControllerKilled and 0.08 s
+// On two cores, the median pause was 1.5 s for LeaderIsolated, 0.2 s for ControllerKilled and 0.08 s
 // for Restarted.
 func (f Failover) Run(ctx context.Context) (rounds []Paused, err error) {
 	err = f.withCluster(ctx, func(ctx context.Context, r *failoverRun) error {
@@ -101,7 +101,7 @@ func (f Failover) withCluster(ctx context.Context,
 	defer func() { err = errors.Join(err, r.cluster.close()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if f.Harm == LeaderCutOff {
+	if f.Harm == LeaderIsolated {
 		if err := r.cluster.relay(); err != nil {
 			return err
 		}
@@ -174,7 +174,7 @@ func (r *failoverRun) inject(ctx context.Context, p *Process) (heal func() error
 		p.Kill()
 	case LeaderFrozen:
 		heal, err = p.Thaw, p.Freeze()
-	case LeaderCutOff:
+	case LeaderIsolated:
 		r.cluster.relays.isolate(p.Self.ID, r.cluster.pids())
 		heal = func() error { r.cluster.relays.heal(); return nil }
 	case Restarted:

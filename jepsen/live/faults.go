@@ -15,9 +15,9 @@ const (
 	// Each of these constants is the N of a 1-in-N probability for a round in a cluster:
 	//   - severalOneIn: the round may kill several brokers at once.
 	//   - takeoverOneIn: the round waits for new leaders before it heals the fault.
-	//   - freezeOneIn, stopOneIn and cutOneIn: a round that waits for new leaders replaces the kill
+	//   - freezeOneIn, stopOneIn and partitionOneIn: a round that waits for new leaders replaces the kill
 	//     with a pause, a controlled shutdown or (if enabled) a network partition.
-	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, cutOneIn = 4, 2, 5, 4, 3
+	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, partitionOneIn = 4, 2, 5, 4, 3
 )
 
 // injectFault kills, pauses, isolates, restarts or upgrades brokers. It is the default for
@@ -37,7 +37,7 @@ func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 		r.probe.reset()
 	}
 	began := time.Now()
-	if awaitTakeover && r.cluster.relays != nil && r.random.IntN(cutOneIn) == 0 {
+	if awaitTakeover && r.cluster.relays != nil && r.random.IntN(partitionOneIn) == 0 {
 		return r.isolate(ctx, victims[0], round)
 	}
 	if awaitTakeover && r.random.IntN(freezeOneIn) == 0 {
@@ -104,7 +104,7 @@ func (r *killRun) freeze(ctx context.Context, p *Process, round *Round) (err err
 
 // isolate partitions a broker from the others until its partitions have new leaders.
 func (r *killRun) isolate(ctx context.Context, p *Process, round *Round) (err error) {
-	round.Cut = true
+	round.Isolated = true
 	r.recorder.fault("isolate", p)
 	r.cluster.relays.isolate(p.Self.ID, r.cluster.pids())
 	defer r.cluster.relays.heal()

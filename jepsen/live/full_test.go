@@ -115,7 +115,7 @@ func newFullDisk(t *testing.T) *fullDisk {
 	suite.NoError(d, os.Symlink(data, d.process.DataDir()))
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(d.process.Said())
+			t.Log(d.process.OutputTail())
 		}
 		if d.client != nil {
 			d.client.Close()
@@ -158,7 +158,7 @@ func (d *fullDisk) startWithoutSpace(file string) {
 			return
 		}
 		suite.NoError(d, d.process.Ended())
-		if strings.Contains(d.process.Said(), "starts as soon as") {
+		if strings.Contains(d.process.OutputTail(), "starts as soon as") {
 			d.Log("startup is waiting for free space")
 			suite.NoError(d, os.Remove(file))
 			suite.NoError(d, d.process.Await(d.stepContext()))

@@ -48,8 +48,8 @@ type Kill struct {
 	Partitions int32
 	// Load is the longest time under load between two faults; 0 means LoadMax.
 	Load time.Duration
-	// Cuts enables network partitions that isolate one node of a cluster.
-	Cuts bool
+	// NetworkPartitions enables network partitions that isolate one node of a cluster.
+	NetworkPartitions bool
 	// Bulk adds background load.
 	Bulk Bulk
 	// Groups adds consumer groups that read the producers' topic.
@@ -79,9 +79,9 @@ type Round struct {
 	// Number counts from 1.
 	Number int
 	// Killed is the number of brokers killed at once. It is 0 if a broker was instead paused, shut
-	// down cleanly (Stopped) or partitioned from the others (Cut).
-	Killed       int
-	Stopped, Cut bool
+	// down cleanly (Stopped) or partitioned from the others (Isolated).
+	Killed            int
+	Stopped, Isolated bool
 	// Takeover is how long the faulted broker's partitions were unavailable for writes before new
 	// leaders took over. It is 0 if the round did not wait for new leaders.
 	Takeover time.Duration
@@ -230,7 +230,7 @@ func (k *Kill) settings() []string {
 
 // startBrokers starts the brokers for the first time.
 func (r *killRun) startBrokers(ctx context.Context) error {
-	if r.Cuts && r.cluster.replicated() {
+	if r.NetworkPartitions && r.cluster.replicated() {
 		if err := r.cluster.relay(); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (r *recorder) settled(s groups.Settlement) {
 // checkGroups checks the history of the consumer groups against every invariant.
 func (r *recorder) checkGroups() check.Verdict {
 	verdict, _ := groups.RunSearched(&r.consumed, check.Search{OperationsMax: groupSearchMax,
-		Patience: groupSearchTimeout})
+		Timeout: groupSearchTimeout})
 	return verdict
 }
 

@@ -198,7 +198,7 @@ func (p *Process) Stop(ctx context.Context) error {
 		// The broker may be Apache Kafka, whose JVM exits with 128+SIGTERM after a clean shutdown.
 		if !state.Success() && state.ExitCode() != 128+int(syscall.SIGTERM) {
 			return fmt.Errorf("the broker did not shut down cleanly (%w); its log ends with: %s",
-				&exec.ExitError{ProcessState: state}, p.Said())
+				&exec.ExitError{ProcessState: state}, p.OutputTail())
 		}
 		return nil
 	case <-ctx.Done():
@@ -237,8 +237,8 @@ func (p *Process) Close() error {
 	return nil
 }
 
-// Said returns the tail of the broker's output.
-func (p *Process) Said() string { return process.Tail(p.logPath()) }
+// OutputTail returns the tail of the broker's output.
+func (p *Process) OutputTail() string { return process.Tail(p.logPath()) }
 
 // ping sends an ApiVersions request and waits for the response.
 //

@@ -14,8 +14,8 @@ import (
 
 // recorder collects the history of a run. It is safe for concurrent use.
 type recorder struct {
-	// excused is Traffic.Excused.
-	excused func(error) bool
+	// isExpected is Traffic.IsExpected.
+	isExpected func(error) bool
 	// foreign is set if no broker is Odradek. Apache Kafka guarantees the outcome of a transaction,
 	// but not which errors end it.
 	foreign bool

@@ -66,7 +66,7 @@ func TestRelayBlocksOnlyLinksBetweenNodes(t *testing.T) {
 // the ISR.
 func TestIsolatedLeaderIsReplaced(t *testing.T) {
 	t.Parallel()
-	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderCutOff, Rounds: 2}
+	f := Failover{Binary: buildBroker(t), Dir: t.TempDir(), Nodes: 3, Harm: LeaderIsolated, Rounds: 2}
 	rounds, err := f.Run(context.Background())
 	if err != nil || len(rounds) != f.Rounds {
 		t.Fatalf("%d rounds, %v", len(rounds), err)

@@ -132,7 +132,7 @@ func (c *tieredCluster) stopAtEnd() {
 				c.t.Error(err)
 			}
 			if c.t.Failed() {
-				c.t.Logf("the log in %s (kept with -artifacts) ends with:\n%s", p.Dir, p.Said())
+				c.t.Logf("the log in %s (kept with -artifacts) ends with:\n%s", p.Dir, p.OutputTail())
 			}
 		})
 	}

@@ -52,9 +52,9 @@ type Traffic struct {
 	ConsumerProtocol, ShareGroup bool
 	// DeadLetters makes the share group reject some jobs, each of which must get a dead letter.
 	DeadLetters bool
-	// Excused, if not nil, reports whether an unexpected error of a transactional client comes from a
+	// IsExpected, if not nil, reports whether an unexpected error of a transactional client comes from a
 	// known fault of Apache Kafka. The transaction's outcome is still checked.
-	Excused func(error) bool
+	IsExpected func(error) bool
 
 	target       target
 	admin        *kgo.Client
@@ -86,7 +86,7 @@ func (t *Traffic) Properties() []string {
 func (t *Traffic) Start(ctx context.Context) (err error) {
 	clients, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
-	t.cancel, t.stop, t.recorder.excused = cancel, make(chan struct{}), t.Excused
+	t.cancel, t.stop, t.recorder.isExpected = cancel, make(chan struct{}), t.IsExpected
 	t.target = target{seeds: t.Bootstrap, tls: t.TLS, pace: trafficPace, options: append([]kgo.Opt{
 		kgo.AlwaysRetryEOF(), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(trafficBackoff),
 		kgo.RetryBackoffFn(func(int) time.Duration { return trafficBackoff }),

@@ -198,7 +198,7 @@ func transactionLost(err error) bool {
 // checkTransactionError records a violation if no transactional client should receive err.
 func (r *recorder) checkTransactionError(id string, err error) {
 	if !r.foreign && isBrokerError(err) && !retriable(err) && !transactionLost(err) &&
-		(r.excused == nil || !r.excused(err)) {
+		(r.isExpected == nil || !r.isExpected(err)) {
 		r.addViolation(fmt.Sprintf("%s received an unexpected error: %v", id, err))
 	}
 }

@@ -102,15 +102,15 @@ func (r *run) record(s *scenario.Statement, e Expectation) {
 	r.expectations = append(r.expectations, e)
 	switch {
 	case !e.OK:
-		r.stage.Tell(stage.KindFailed, "FAILED",
+		r.stage.Narrate(stage.KindFailed, "FAILED",
 			fmt.Sprintf("line %d: %s: expected %s, actual %s", s.Line, s.Text, e.Expected, e.Actual))
 	case e.Inverted:
-		r.stage.Tell(stage.KindViolation, "as expected",
+		r.stage.Narrate(stage.KindViolation, "as expected",
 			fmt.Sprintf("the variant fails: %s is %s", s.Condition.SubjectText(), e.Actual))
 	case s.Condition.Operator == "==":
-		r.stage.Tell(stage.KindPassed, "ok", s.Text)
+		r.stage.Narrate(stage.KindPassed, "ok", s.Text)
 	default:
-		r.stage.Tell(stage.KindPassed, "ok", s.Text+" (actual "+e.Actual+")")
+		r.stage.Narrate(stage.KindPassed, "ok", s.Text+" (actual "+e.Actual+")")
 	}
 }
 

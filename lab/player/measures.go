@@ -46,7 +46,7 @@ func (r *run) measure(s *scenario.Statement, kind scenario.Kind, value scenario.
 		one.atLeast = r.clients.Measures().Pending > 0
 	}
 	r.readings[name] = append(r.readings[name], one)
-	r.stage.Tell(stage.KindShow, "measure", name+" = "+text)
+	r.stage.Narrate(stage.KindShow, "measure", name+" = "+text)
 }
 
 // numberOf converts the canonical text of a value, which cannot fail.

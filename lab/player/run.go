@@ -47,7 +47,7 @@ func startRun(ctx context.Context, file *scenario.File, options Options) *run {
 		Seed:     seed,
 		Protocol: file.Scope.Protocol,
 		Record:   options.Record,
-		Tell:     options.Tell,
+		Narrate:  options.Narrate,
 		Mark:     r.mark,
 	})
 	r.traffic = stage.NewTraffic(r.stage, seed)
@@ -91,7 +91,7 @@ func (r *run) execute(statements []*scenario.Statement) {
 		isFirst := r.stage.Line == 0
 		r.stage.Line = s.Line
 		if isFirst && len(r.stage.Nodes()) > 1 {
-			r.stage.Tell(stage.KindProcess, r.stage.Observer.Quorum().Leader, "is the active controller")
+			r.stage.Narrate(stage.KindProcess, r.stage.Observer.Quorum().Leader, "is the active controller")
 		}
 		if err := r.guard(func() error { return r.step(s) }); err != nil {
 			r.stop(s.Line, fmt.Errorf("%.200s: %w", s.Text, err))
@@ -149,7 +149,7 @@ func (r *run) step(s *scenario.Statement) error {
 	case "show":
 		r.show(s)
 	case "say":
-		r.stage.Tell(stage.KindSay, "#", s.Get("text"))
+		r.stage.Narrate(stage.KindSay, "#", s.Get("text"))
 	case "let":
 		return r.let(s)
 	case "reassign":
@@ -165,7 +165,7 @@ func (r *run) step(s *scenario.Statement) error {
 }
 
 func (r *run) setSpeed(s *scenario.Statement) error {
-	r.stage.Tell(stage.KindSpeed, "world", s.Text)
+	r.stage.Narrate(stage.KindSpeed, "world", s.Text)
 	if s.Name != "disk" {
 		return r.traffic.SetLinks(s)
 	}
@@ -210,6 +210,6 @@ func (r *run) let(s *scenario.Statement) error {
 		return err
 	}
 	r.stage.Let(s.Get("name"), name)
-	r.stage.Tell(stage.KindSay, "let", s.Get("name")+" = "+name)
+	r.stage.Narrate(stage.KindSay, "let", s.Get("name")+" = "+name)
 	return nil
 }

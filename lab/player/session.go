@@ -20,8 +20,8 @@ type Options struct {
 	Record bool
 	// Flights keeps the data for Session.Flights and Session.Begin.
 	Flights bool
-	// Tell, if set, receives each line of the story at once. Only Play uses it.
-	Tell func(Line)
+	// Narrate, if set, receives each line of the story at once. Only Play uses it.
+	Narrate func(Line)
 }
 
 // Line is a line of the story, and Message a message that may still arrive.
@@ -49,7 +49,7 @@ type Session struct {
 // Start runs a file, and keeps the cluster for more. It fails with a *scenario.Error if the run
 // does not reach the end of the file. The caller must call Finish or Close.
 func Start(ctx context.Context, file *scenario.File, options Options) (*Session, error) {
-	options.Tell = nil
+	options.Narrate = nil
 	r := startRun(ctx, file, options)
 	if r.err != nil {
 		r.stage.Close()
@@ -127,11 +127,11 @@ type RaftState = observe.RaftState
 // State is a snapshot of a run. Its lists are never nil.
 type State struct {
 	observe.State
-	Now     time.Duration        `json:"now_ns"`
-	Clients []clients.Client     `json:"clients"`
-	Lost    []clients.LostRecord `json:"lost"`
-	Cuts    []stage.Cut          `json:"cuts"`
-	Faults  []stage.ActiveFault  `json:"faults"`
+	Now          time.Duration        `json:"now_ns"`
+	Clients      []clients.Client     `json:"clients"`
+	Lost         []clients.LostRecord `json:"lost"`
+	BlockedLinks []stage.BlockedLink  `json:"cuts"`
+	Faults       []stage.ActiveFault  `json:"faults"`
 	// Rules are the hold, drop and watch statements that are in force.
 	Rules []string `json:"rules"`
 	// Aliases has the node of each name that a let statement has defined.
@@ -145,14 +145,14 @@ func (s *Session) State() State {
 	r := s.run
 	ofClients := r.clients.State()
 	return State{
-		State:   r.stage.Observer.State(),
-		Now:     r.stage.Now(),
-		Clients: ofClients.Clients,
-		Lost:    ofClients.Lost,
-		Cuts:    r.faults.Cuts(),
-		Faults:  r.faults.Active(),
-		Rules:   r.traffic.Rules(),
-		Aliases: r.stage.Aliases(),
-		Variant: r.variant(),
+		State:        r.stage.Observer.State(),
+		Now:          r.stage.Now(),
+		Clients:      ofClients.Clients,
+		Lost:         ofClients.Lost,
+		BlockedLinks: r.faults.BlockedLinks(),
+		Faults:       r.faults.Active(),
+		Rules:        r.traffic.Rules(),
+		Aliases:      r.stage.Aliases(),
+		Variant:      r.variant(),
 	}
 }

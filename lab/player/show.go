@@ -27,7 +27,7 @@ func (r *run) show(s *scenario.Statement) {
 	}
 	for _, text := range tables {
 		r.stage.Charge(len(text))
-		r.stage.Tell(stage.KindShow, "show", text)
+		r.stage.Narrate(stage.KindShow, "show", text)
 	}
 }
 
@@ -41,10 +41,10 @@ func (r *run) showValue(s *scenario.Statement) {
 	subject := strings.TrimPrefix(s.Text, "show ")
 	e := r.check(c)
 	if c.Operator != "" && !e.Unknown {
-		r.stage.Tell(stage.KindShow, "show", fmt.Sprintf("%s is %t (actual %s)", subject, e.OK, e.Actual))
+		r.stage.Narrate(stage.KindShow, "show", fmt.Sprintf("%s is %t (actual %s)", subject, e.OK, e.Actual))
 		return
 	}
-	r.stage.Tell(stage.KindShow, "show", subject+" = "+e.Actual)
+	r.stage.Narrate(stage.KindShow, "show", subject+" = "+e.Actual)
 }
 
 // shownValue returns the truth of a condition, or the value of its left side if it has no other.

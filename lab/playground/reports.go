@@ -54,7 +54,7 @@ type verdict struct {
 	Failures []string `json:"failures"`
 }
 
-func judge(ctx context.Context, r request) (*verdict, error) {
+func grade(ctx context.Context, r request) (*verdict, error) {
 	result, err := play(ctx, r, player.Options{})
 	if result == nil {
 		return nil, err

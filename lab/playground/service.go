@@ -99,7 +99,7 @@ func (s *Service) respond(ctx context.Context, encoded []byte) (result response,
 	case "history":
 		result.Report, err = historyReport(ctx, r)
 	case "verdict":
-		result.Verdict, err = judge(ctx, r)
+		result.Verdict, err = grade(ctx, r)
 	case "check":
 		result.Feedback, err = checkTask(ctx, r)
 	default:

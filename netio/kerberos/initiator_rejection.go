@@ -36,8 +36,8 @@ func (c *Client) Dialer(dial Dialer) Dialer {
 	}
 }
 
-// excuse records that a broker has rejected a ticket, and reports whether to try again.
-func (c *Client) excuse(address string) bool {
+// noteRejection records that a broker has rejected a ticket, and reports whether to try again.
+func (c *Client) noteRejection(address string) bool {
 	c.mu.Lock()
 	since, repeated := c.rejectedSince[address]
 	if !repeated {
@@ -110,7 +110,7 @@ func (w *watchedConn) Read(p []byte) (int, error) {
 	code := int16(binary.BigEndian.Uint16(w.head[w.end-2:]))
 	if w.end = 0; code == 0 {
 		w.client.recordAcceptance(w.address)
-	} else if code == kerr.SaslAuthenticationFailed.Code && w.client.excuse(w.address) {
+	} else if code == kerr.SaslAuthenticationFailed.Code && w.client.noteRejection(w.address) {
 		return 0, rejectedTicket{}
 	}
 	return n, err

@@ -79,7 +79,7 @@ func (h *Handler) Limited(class string, level env.Level, message string, attrs .
 	h.limited(class, h.record(level, message, attrs))
 }
 
-// Notice logs a free-form warning from broker.Config.Tell. Notices that begin with the same word
+// Notice logs a free-form warning from broker.Config.Notify. Notices that begin with the same word
 // share a rate limit. The audit log has its own limit and cannot be silenced.
 func (h *Handler) Notice(notice error) {
 	text := notice.Error()

@@ -46,7 +46,7 @@ type shardNetwork struct {
 }
 
 // Dial implements env.Network. Across a partition, it waits for Heal or the deadline.
-func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options, door env.Door,
+func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options, handler env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
 	const retransmitInterval = 20 * time.Millisecond
 	for s.blocked(to) {
@@ -55,7 +55,7 @@ func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options, d
 		}
 		t.SleepUntil(min(deadline, t.Now().Plus(retransmitInterval)))
 	}
-	conn, err := s.Shard.Dial(t, to, options, trackingDoor{door, s}, deadline)
+	conn, err := s.Shard.Dial(t, to, options, trackingHandler{handler, s}, deadline)
 	if err == nil {
 		s.dialed[conn] = to
 		s.closeBlocked() // a partition may have begun during the dial
@@ -75,14 +75,14 @@ func (s *shardNetwork) closeBlocked() {
 	}
 }
 
-// trackingDoor removes closed connections from shardNetwork.dialed.
-type trackingDoor struct {
-	env.Door
+// trackingHandler removes closed connections from shardNetwork.dialed.
+type trackingHandler struct {
+	env.ConnHandler
 	shard *shardNetwork
 }
 
-// Closed implements env.Door.
-func (d trackingDoor) Closed(conn env.Conn, cause error) {
+// Closed implements env.ConnHandler.
+func (d trackingHandler) Closed(conn env.Conn, cause error) {
 	delete(d.shard.dialed, conn)
-	d.Door.Closed(conn, cause)
+	d.ConnHandler.Closed(conn, cause)
 }

@@ -20,7 +20,7 @@ func (tbl *Table) appendHosted(list []*Hosted, topic *image.Topic) []*Hosted {
 		if hosted := tbl.byID[id]; hosted != nil {
 			list = append(list, hosted)
 		} else {
-			tbl.store.Forget(id)
+			tbl.store.Unplace(id)
 		}
 	}
 	return list
@@ -36,7 +36,7 @@ func (tbl *Table) dropAll(t *task.Task, list []*Hosted, keep bool) {
 		} else if hosted != nil {
 			tbl.DropAndKeep(t, hosted, "the recovered quorum does not know the topic")
 		}
-		tbl.store.Forget(id)
+		tbl.store.Unplace(id)
 	})
 }
 

@@ -111,7 +111,7 @@ func (tbl *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *
 		tbl.add(id, h)
 		tbl.store.Place(id, dir)
 		if p := tbl.Image.Partition(id); p == nil || !tbl.HasReplica(id, p) {
-			tbl.store.Forget(id)
+			tbl.store.Unplace(id)
 			tbl.Drop(t, h)
 		}
 	})

@@ -84,7 +84,7 @@ func (tbl *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *s
 		slot: tbl.slots.allocate(), cleanerLimit: math.MaxInt64}
 	if tbl.Node.Cluster != nil {
 		h.Variant = tbl.World.Variant
-		h.ForgetHighWatermark()
+		h.ResetHighWatermark()
 		h.Restore(tbl.watermarks.loaded[id])
 	}
 	h.Rules.Codecs = tbl.codecs

@@ -108,7 +108,7 @@ func (h *Hosted) truncateToFollow(t *task.Task, to kafka.Offset) {
 	if err := h.Log.Truncate(t, max(to, h.Log.LocalStartOffset())); err != nil {
 		h.ReportReadError(err)
 	}
-	h.LogCut()
+	h.LogTruncated()
 }
 
 // checkAssignment returns an error if the metadata contradicts an assignment that the replica has

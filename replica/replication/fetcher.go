@@ -79,7 +79,7 @@ func (f *fetcher) fetch(t *task.Task) bool {
 	f.peer.Recycle()
 	f.stream.reset()
 	f.inFlight, f.added = true, false
-	response, _ := f.peer.Ask(t, q, f.deadline()) // the peer logs failures
+	response, _ := f.peer.Request(t, q, f.deadline()) // the peer logs failures
 	f.inFlight, f.stream.firstByte = false, min(f.stream.firstByte, t.Now())
 	result, _ := response.(*kmsg.FetchResponse)
 	return f.session.handleResponse(result) && f.applyResponse(t, result)

@@ -153,7 +153,7 @@ func (f *fetched) apply(t *task.Task) error {
 	}
 	if start := kafka.Offset(f.response.LogStartOffset); start > h.Log.LogStartOffset() {
 		err := h.Log.DeleteRecords(min(start, h.Log.LogEndOffset()))
-		h.LogCut()
+		h.LogTruncated()
 		return err
 	}
 	return nil
@@ -282,7 +282,7 @@ func (p *partition) truncateTo(t *task.Task, to kafka.Offset) error {
 	if err := p.Log.Truncate(t, to); err != nil {
 		return err
 	}
-	p.LogCut()
+	p.LogTruncated()
 	p.health.discard = nil
 	if p.Variant.Get().MatchOnce {
 		p.uncheckedBelow = p.Epoch() + 1

@@ -70,7 +70,7 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	q.Version, q.ReplicaID = 4, int32(f.fetcher.manager.Node.NodeID)
 	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: f.hosted.Topic,
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{p}}}
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	response, err := f.fetcher.peer.Request(t, q, t.Now().Plus(fetchTimeout))
 	result, _ := response.(*kmsg.OffsetForLeaderEpochResponse)
 	if err != nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 ||
 		result.Topics[0].Partitions[0].ErrorCode != 0 {

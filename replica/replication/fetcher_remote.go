@@ -46,11 +46,11 @@ func (f *fetched) continueAfterRemote(t *task.Task) error {
 	h.manager.World.Trace.Sometimes("a follower with records continues after the remote ones",
 		h.Log.LogEndOffset() > h.Log.LocalStartOffset())
 	h.leaderStart, h.health.discard = 0, nil
-	h.ForgetHighWatermark()
+	h.ResetHighWatermark()
 	f.requested.invalidate()
 	return h.runTruncation(t, func(t *task.Task) error {
 		err := h.Log.ContinueAt(t, *prefix)
-		if h.LogCut(); shard.IsFullDisk(err) {
+		if h.LogTruncated(); shard.IsFullDisk(err) {
 			return errLeaderBusy // retry when space is free
 		}
 		return err

@@ -33,13 +33,13 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 		return badResponse("the log starts at offset %d", start)
 	}
 	h.leaderStart, h.health.discard = 0, nil
-	h.ForgetHighWatermark()
+	h.ResetHighWatermark()
 	return h.runTruncation(t, func(t *task.Task) error { return h.startAt(t, start, from) })
 }
 
 func (p *partition) startAt(t *task.Task, start, from kafka.Offset) error {
 	err := p.Log.StartAt(t, start)
-	p.LogCut()
+	p.LogTruncated()
 	if shard.IsFullDisk(err) {
 		return errLeaderBusy // retry when space is free
 	} else if err != nil {
@@ -63,7 +63,7 @@ func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) 
 	p.CurrentLeaderEpoch, p.Timestamp = int32(f.requested.leaderEpoch), int64(kafka.EarliestTimestamp)
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	response, err := f.fetcher.peer.Request(t, q, t.Now().Plus(fetchTimeout))
 	result, _ := response.(*kmsg.ListOffsetsResponse)
 	if err != nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 ||
 		result.Topics[0].Partitions[0].ErrorCode != 0 {
@@ -87,7 +87,7 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 	topic.TopicID = f.hosted.Partition.Topic
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	response, err := f.fetcher.peer.Ask(t, q, t.Now().Plus(fetchTimeout))
+	response, err := f.fetcher.peer.Request(t, q, t.Now().Plus(fetchTimeout))
 	result, _ := response.(*kmsg.FetchResponse)
 	if err != nil || result.ErrorCode != 0 || len(result.Topics) != 1 ||
 		len(result.Topics[0].Partitions) != 1 {

@@ -2,7 +2,7 @@ package replication
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // responseScanner finds the records in a Fetch response of fetchVersion while it is arriving.
@@ -23,13 +23,13 @@ func (s *responseScanner) next(body []byte) bool {
 	if s.to > len(body) {
 		return false
 	}
-	n, c := *s, schema.Reader(body[s.to:])
+	n, c := *s, fields.Reader(body[s.to:])
 	c.Compact = true
 	if n.found == 0 {
 		var throttleMs, sessionID int32
-		schema.Int32(&c, &throttleMs)
-		schema.Int16(&c, &n.code)
-		schema.Int32(&c, &sessionID)
+		fields.Int32(&c, &throttleMs)
+		fields.Int16(&c, &n.code)
+		fields.Int32(&c, &sessionID)
 		if n.topicsLeft = compactLength(&c); n.code != kafka.None {
 			return false
 		}
@@ -43,16 +43,16 @@ func (s *responseScanner) next(body []byte) bool {
 		if n.topicsLeft == 0 || c.Err() != nil {
 			return false
 		}
-		schema.UUID(&c, &n.id.Topic)
+		fields.UUID(&c, &n.id.Topic)
 		n.topicsLeft, n.partitionsLeft = n.topicsLeft-1, compactLength(&c)
 	}
-	schema.Int32(&c, &n.id.Partition)
-	schema.Int16(&c, &n.code)
+	fields.Int32(&c, &n.id.Partition)
+	fields.Int16(&c, &n.code)
 	for range 3 { // high watermark, last stable offset, log start offset
-		schema.Int64(&c, new(int64))
+		fields.Int64(&c, new(int64))
 	}
 	aborted := compactLength(&c) // only consumers get aborted transactions
-	schema.Int32(&c, new(int32)) // preferred read replica
+	fields.Int32(&c, new(int32)) // preferred read replica
 	size := compactLength(&c)
 	if c.Err() != nil || aborted > 0 {
 		return false
@@ -64,4 +64,4 @@ func (s *responseScanner) next(body []byte) bool {
 }
 
 // compactLength reads the length of a compact array or byte string. Null has length 0.
-func compactLength(c *schema.Coder) int { return max(int(c.Uvarint())-1, 0) }
+func compactLength(c *fields.Coder) int { return max(int(c.Uvarint())-1, 0) }

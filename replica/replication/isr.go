@@ -145,7 +145,7 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		p := kmsg.NewAlterPartitionRequestTopicPartition()
 		p.Partition, p.LeaderEpoch = int32(item.hosted.Partition.Partition), int32(item.proposal.Epoch)
 		p.PartitionEpoch = int32(item.proposal.Version)
-		if item.proposal == item.hosted.unanswered {
+		if item.proposal == item.hosted.inDoubt {
 			p.UnknownTags.Set(wiretag.Repeated, nil)
 		}
 		for _, inSync := range item.proposal.ISR {
@@ -177,12 +177,12 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 			item.hosted.abandonHandOver(item.proposal)
 		case kafka.ErrIneligibleReplica:
 			item.hosted.joins.extend(t.Now())
-			item.hosted.Refused(item.proposal)
+			item.hosted.ProposalRejected(item.proposal)
 		default:
-			item.hosted.Unanswered(item.proposal)
+			item.hosted.ProposalInDoubt(item.proposal)
 			item.hosted.scheduleISRCheck()
 			succeeded = false
-			item.hosted.unanswered = item.proposal
+			item.hosted.inDoubt = item.proposal
 		}
 	}
 	return succeeded

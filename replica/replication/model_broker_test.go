@@ -141,7 +141,7 @@ func (b *modelBroker) openReplica() {
 		b.disk = newModelDisk()
 	}
 	b.replica = replica.New(modelTopic, b.disk.log, modelPartition, b.id)
-	b.replica.ForgetHighWatermark()
+	b.replica.ResetHighWatermark()
 	b.loop = task.NewLoop(b.model.now)
 	m := &Manager{cluster: controllerLink{broker: b}, Context: &shard.Context{
 		World: &env.World{Loop: b.loop, Trace: inertWorld{}},
@@ -186,7 +186,7 @@ func (b *modelBroker) handOver() {
 		return
 	}
 	if proposal := b.replica.HandOver(); proposal != nil {
-		b.replica.Unanswered(proposal) // so that the ISR loop sends it
+		b.replica.ProposalInDoubt(proposal) // so that the ISR loop sends it
 		b.hosted.scheduleISRCheck()
 	}
 }
@@ -196,7 +196,7 @@ func (b *modelBroker) produce() {
 		return
 	}
 	b.model.produced++
-	b.model.unanswered++
+	b.model.waiting++
 	record := modelRecord{b.model.produced, b.replica.Epoch()}
 	_, code, err := b.replica.Append(b.nextBatch(record))
 	b.records = append(b.records, record)
@@ -208,7 +208,7 @@ func (b *modelBroker) produce() {
 
 // Acknowledged implements replica.AckWaiter.
 func (b *modelBroker) Acknowledged(number int) {
-	b.model.unanswered--
+	b.model.waiting--
 	at := slices.IndexFunc(b.records, func(r modelRecord) bool { return r.number == number })
 	if at < 0 {
 		b.model.fail("%d acknowledges record %d, which it has truncated", b.id, number)
@@ -217,7 +217,7 @@ func (b *modelBroker) Acknowledged(number int) {
 }
 
 // Abandoned implements replica.AckWaiter.
-func (b *modelBroker) Abandoned(int) { b.model.unanswered-- }
+func (b *modelBroker) Abandoned(int) { b.model.waiting-- }
 
 // nextBatch encodes a record for the end of the log.
 func (b *modelBroker) nextBatch(r modelRecord) batch.Batch {

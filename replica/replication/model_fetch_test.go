@@ -102,7 +102,7 @@ func (b *modelBroker) receive(response *modelFetched) {
 			b.model.fail("I-TruncAboveHWOnly: %d truncates its log to offset %d", b.id, to)
 		}
 		b.truncate(int(to))
-		r.LogCut()
+		r.LogTruncated()
 	default:
 		for _, record := range response.records {
 			next := b.nextBatch(record)

@@ -26,7 +26,7 @@ type model struct {
 	// committed is the longest log that has been below a high watermark or acknowledged.
 	committed []modelRecord
 	// produced counts the records, and unanswered those whose producer still waits.
-	produced, unanswered int
+	produced, waiting int
 }
 
 // message is a request or a response.
@@ -259,8 +259,8 @@ func (w *model) checkLiveness() {
 	leader.produce()
 	w.wait(joinBackoffMax)
 	w.settle()
-	if len(w.committed) != len(leader.records) || w.unanswered != 0 {
-		w.fail("%d producers wait after the faults have ended", w.unanswered)
+	if len(w.committed) != len(leader.records) || w.waiting != 0 {
+		w.fail("%d producers wait after the faults have ended", w.waiting)
 	}
 }
 
@@ -286,11 +286,11 @@ var hasher = enumerate.NewHasher("modelBroker.model", "modelBroker.disk", "model
 
 // Fingerprint implements enumerate.System.
 func (w *model) Fingerprint() uint64 {
-	sum := hasher.Sum(w.now, w.brokers, w.late, w.committed, w.produced, w.unanswered, w.history)
+	sum := hasher.Sum(w.now, w.brokers, w.late, w.committed, w.produced, w.waiting, w.history)
 	for _, b := range w.brokers {
 		if p := b.hosted; p != nil {
 			sum = hasher.Sum(sum, b.flushed(), p.joins, p.isrCheckQueued, len(p.manager.mayLag),
-				p.unanswered, b.loop.NextDeadline())
+				p.inDoubt, b.loop.NextDeadline())
 		}
 	}
 	for i, m := range w.inFlight {

@@ -18,8 +18,8 @@ type partition struct {
 	isrCheckQueued bool
 	// joins delays ISR expansions after the controller has rejected one.
 	joins joinBackoff
-	// unanswered is the last proposal that was sent with an unknown outcome.
-	unanswered *replica.Proposal
+	// inDoubt is the last proposal that was sent with an unknown outcome.
+	inDoubt *replica.Proposal
 	// fetcher is nil unless the replica is a follower.
 	fetcher *fetcher
 	// unwatchStart ends watchLogStart. It is valid while there is a fetcher.

@@ -200,7 +200,7 @@ func (p *partition) abandonHandOver(proposal *replica.Proposal) {
 		func(member replica.Member) bool { return member.ID == m.Node.NodeID }) {
 		return
 	}
-	p.Refused(proposal)
+	p.ProposalRejected(proposal)
 	if r := p.health.repair; r != nil {
 		r.rejectedUntil = m.World.Loop.Now().Plus(handOverRejectedPause)
 		m.World.Log.Warn("the controller does not support handing over a corrupt replica", p.LogAttrs(

@@ -160,7 +160,7 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 		return nil
 	}
 	var isCertain bool
-	p.manager.World.Beside(t, func() { found, isCertain = salvage.Identify(stored, copies) })
+	p.manager.World.OnWorker(t, func() { found, isCertain = salvage.Identify(stored, copies) })
 	if isCertain || p.Log.Confirms(t, c, found) {
 		return found
 	}

@@ -68,7 +68,7 @@ func (s repairSource) fetch(t *task.Task, offset kafka.Offset, bytesMax int64) (
 	q.Topics = []kmsg.FetchRequestTopic{{TopicID: s.id.Topic,
 		Partitions: []kmsg.FetchRequestTopicPartition{part}}}
 	s.Recycle()
-	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
+	response, err := s.Request(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -120,7 +120,7 @@ func (s repairSource) epochEnd(t *task.Task, epoch kafka.LeaderEpoch) (kafka.Lea
 	q.Version, q.ReplicaID = 4, int32(s.manager.Node.NodeID)
 	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: s.topic,
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{part}}}
-	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
+	response, err := s.Request(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return 0, 0, err
 	}
@@ -149,7 +149,7 @@ func (s repairSource) logStart(t *task.Task) (kafka.Offset, error) {
 	part.CurrentLeaderEpoch = int32(s.epoch)
 	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{part}}}
-	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
+	response, err := s.Request(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return 0, err
 	}

@@ -30,7 +30,7 @@ func New(t testing.TB) *Shard {
 	t.Helper()
 	s, fake := &Shard{t: t}, &world{Loop: task.NewLoop(1)}
 	w := &env.World{Loop: fake.Loop, Clock: fake, Random: fake, Shards: fake, Trace: fake,
-		Disk: disktest.New(), Beside: func(_ *task.Task, work func()) { work() },
+		Disk: disktest.New(), OnWorker: func(_ *task.Task, work func()) { work() },
 		Halt: func(reason error) { s.Halted = reason }}
 	static, _, err := config.Load(config.Sources{})
 	if err == nil {

@@ -116,12 +116,12 @@ func (d *Dir) hasRecoveryPointOf(img *image.Image, r assignedReplica) bool {
 	return d.Recovered.FromKafka || !isNew
 }
 
-// forgetNamesakes drops the recovery points of logs whose topics the cluster has deleted.
-func (s *Store) forgetNamesakes(img *image.Image) {
+// dropNamesakes drops the recovery points of logs whose topics the cluster has deleted.
+func (s *Store) dropNamesakes(img *image.Image) {
 	for d := range s.recovered() {
 		for _, known := range d.Recovered.Logs {
 			if img.TopicByID(known.Partition.Topic) == nil {
-				d.Recovered.ForgetNamesake(known.Topic, known.Partition.Partition)
+				d.Recovered.DropNamesake(known.Topic, known.Partition.Partition)
 			}
 		}
 	}

@@ -138,7 +138,7 @@ func TestCatalogTranscript(t *testing.T) {
 	step("100 replicas are created", setAll(catalogEntry{Dir: record.UUID{1}})...)
 	step("they get records concurrently", setAll(writtenEntry(1))...)
 	step("scrub", scrub)
-	suite.NoError(t, disk.Damage(CatalogFileName, 1000))
+	suite.NoError(t, disk.Corrupt(CatalogFileName, 1000))
 	step("scrub after a bit flip", scrub)
 	step("they are deleted", setAll(catalogEntry{})...)
 	step("shutdown", f.Sync)

@@ -31,7 +31,7 @@ func (s *Store) Reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 			return err
 		}
 		for d := range s.recovered() {
-			d.Recovered.ForgetMissing(func(id kafka.TopicPartition) bool {
+			d.Recovered.DropMissing(func(id kafka.TopicPartition) bool {
 				best, assigned := current[id]
 				return assigned && best == nil
 			})
@@ -57,7 +57,7 @@ func (s *Store) resolveAll(img *image.Image) map[kafka.TopicPartition]*Dir {
 	outdated := s.catalog.Node().Outdated || controller.RunsKafka(img, s.Node.NodeID)
 	current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
 	if s.Node.Cluster != nil {
-		s.forgetNamesakes(img)
+		s.dropNamesakes(img)
 	} else {
 		s.keepUnassigned(img, current)
 	}
@@ -163,7 +163,7 @@ func (d *Dir) dropOthers(t *task.Task, img *image.Image, current map[kafka.Topic
 		d.store.World.Log.Info("moved a replica aside that was reassigned while this node was down",
 			"directory", d.PathOf(dir))
 	}
-	found.ForgetLogs(stays)
+	found.DropLogs(stays)
 	return aside, nil
 }
 

@@ -198,8 +198,8 @@ func (s *Store) OnPlaced(fn func(kafka.TopicPartition, *Dir)) {
 // DirOf returns the directory of a replica of this shard, even a failed one, or nil.
 func (s *Store) DirOf(id kafka.TopicPartition) *Dir { return s.placed[id] }
 
-// Forget undoes Place for a deleted replica, and removes it from the catalogue.
-func (s *Store) Forget(id kafka.TopicPartition) {
+// Unplace undoes Place for a deleted replica, and removes it from the catalogue.
+func (s *Store) Unplace(id kafka.TopicPartition) {
 	delete(s.placed, id)
 	s.recordRemoval(id)
 }
@@ -209,7 +209,7 @@ func (s *Store) Discard(id kafka.TopicPartition) {
 	if s.HasLog(id) || s.RecoveryError(id) != nil {
 		s.dropped[id] = true
 	}
-	s.Forget(id)
+	s.Unplace(id)
 }
 
 // find returns a partition's recovered log and its directory, or nil.

@@ -204,7 +204,7 @@ func (b *block) isLarge() bool {
 func (b *block) fill(t *task.Task, s *remote.Segment) {
 	m, c := b.partition.manager, &b.partition.manager.cache
 	var index []boundary
-	m.World.Beside(t, func() { index = indexOf(s) })
+	m.World.OnWorker(t, func() { index = indexOf(s) })
 	b.index, b.checksum, b.aborted = index, s.Checksum, s.Aborted
 	c.writes.Acquire(t, "other writes to the remote cache")
 	err := b.write(t, s.Batches)
@@ -264,7 +264,7 @@ func (b *block) reload(t *task.Task) {
 	file.Pin()
 	n, err := file.ReadAt(t, data, 0)
 	file.Unpin()
-	m.World.Beside(t, func() { sum = textsum.Sum(data[:n]) })
+	m.World.OnWorker(t, func() { sum = textsum.Sum(data[:n]) })
 	if b.reloads++; err != nil || sum != b.checksum {
 		m.cache.drop(b)
 	} else if b.reloads >= reloadsMax && !b.dropped {

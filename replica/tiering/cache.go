@@ -78,7 +78,7 @@ func (c *cache) init(m *Manager) {
 // is full.
 func (c *cache) request(p *partition, offset kafka.Offset, r *reader) *block {
 	m := c.manager
-	if m.Stopping || p.Retired || !c.makeQueueRoom() {
+	if m.Stopping || p.Retired || !c.freeQueueSlot() {
 		return nil
 	}
 	b := &block{partition: p, offset: offset, base: offset, end: offset + 1, loading: true}
@@ -95,8 +95,8 @@ func (c *cache) request(p *partition, offset kafka.Offset, r *reader) *block {
 	return b
 }
 
-// makeQueueRoom reports whether the queue can take a block, if need be in place of a dormant one.
-func (c *cache) makeQueueRoom() bool {
+// freeQueueSlot reports whether the queue can take a block, if need be in place of a dormant one.
+func (c *cache) freeQueueSlot() bool {
 	if len(c.queue) < queuedMax {
 		return true
 	}

@@ -212,7 +212,7 @@ func (s *search) searchSegment(t *task.Task, m *remote.Manifest, e remote.Entry,
 		if err != nil {
 			return found, err
 		}
-		s.manager.World.Beside(t, func() {
+		s.manager.World.OnWorker(t, func() {
 			var codecs batch.Codecs
 			err = (&remote.Segment{Batches: r.Copied}).Each(func(b batch.Batch) error {
 				if found.Found || b.MaxTimestamp() < timestamp {

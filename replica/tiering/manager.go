@@ -107,7 +107,7 @@ func (m *Manager) start() {
 	}
 	w := m.World
 	m.bucket = &remote.Bucket{Store: w.Objects, Random: w.Random.Fork("remote object names"),
-		Beside: w.Beside, PageEntries: w.Limit("entries of a remote page", 2, remote.DefaultPageEntries)}
+		OnWorker: w.OnWorker, PageEntries: w.Limit("entries of a remote page", 2, remote.DefaultPageEntries)}
 	if w.Objects == nil {
 		m.bucket.Store = noStore{}
 	}
@@ -221,7 +221,7 @@ func (m *Manager) takeBuffer(t *task.Task, spares *[][]byte, size int64) (buffer
 		*spares = slices.Delete(*spares, n-1, n)
 	}
 	if int64(cap(buffer)) < size { // clearing the memory takes milliseconds
-		m.World.Beside(t, func() { buffer = make([]byte, 0, size+size/8) })
+		m.World.OnWorker(t, func() { buffer = make([]byte, 0, size+size/8) })
 	}
 	return buffer
 }

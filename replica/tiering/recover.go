@@ -254,9 +254,9 @@ func (p *partition) reset(epoch kafka.LeaderEpoch, discard func() error) error {
 		return err
 	}
 	defer p.BeginTruncation()()
-	p.ForgetHighWatermark()
+	p.ResetHighWatermark()
 	err := discard()
-	p.LogCut()
+	p.LogTruncated()
 	return err
 }
 
@@ -362,7 +362,7 @@ func marker(producer *log.ProducerSnapshot, aborted bool, now kafka.Timestamp) b
 	if aborted {
 		kind = batch.Abort
 	}
-	return batch.BuildEndMarker(kind, batch.EndMarker{
+	return batch.BuildTransactionMarker(kind, batch.TransactionMarker{
 		CoordinatorEpoch: max(producer.CoordinatorEpoch, 0)}, producer.ID, producer.Epoch, now)
 }
 

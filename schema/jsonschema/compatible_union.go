@@ -22,7 +22,7 @@ func (c *checker) checkAlternatives(found *problems, t term, r node, keyword str
 			continue
 		}
 		both := c.and(t, u.branches[i])
-		if !c.empty(both) && !c.toldApart(t, u.branches[i]) && !c.excluded(both, u) {
+		if !c.empty(both) && !c.isDistinguishable(t, u.branches[i]) && !c.excluded(both, u) {
 			c.addf(found, r, keyword, "it cannot be proved that no %s of the writer matches both of "+
 				"the reader's alternatives %d and %d; use anyOf, or tell them apart by a required "+
 				"property with a const", t.kinds, min(i, match), max(i, match))
@@ -155,9 +155,9 @@ func (c *checker) branchesByClass(u *union) map[int][]int {
 	return byClass
 }
 
-// toldApart reports whether other requires a property that t does not declare, or forbids one that
+// isDistinguishable reports whether other requires a property that t does not declare, or forbids one that
 // it does.
-func (c *checker) toldApart(t term, other node) bool {
+func (c *checker) isDistinguishable(t term, other node) bool {
 	if c.strict || t.kinds != objects {
 		return false
 	}

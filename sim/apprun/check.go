@@ -73,11 +73,11 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if err := r.Cluster.Wait(ctx, markerWait, nil); err != nil {
 		return err
 	}
-	return cmp.Or(r.judge(ctx, test, user), unrecovered, hung, unexposed)
+	return cmp.Or(r.checkResult(ctx, test, user), unrecovered, hung, unexposed)
 }
 
-// judge checks the result of an application that has stopped.
-func (r *Run) judge(ctx context.Context, test *pipelineTest, user UserCheck) error {
+// checkResult checks the result of an application that has stopped.
+func (r *Run) checkResult(ctx context.Context, test *pipelineTest, user UserCheck) error {
 	in, out, err := test.ReadAll(ctx)
 	if err != nil {
 		return err
@@ -85,11 +85,11 @@ func (r *Run) judge(ctx context.Context, test *pipelineTest, user UserCheck) err
 	r.checked = true
 	if test.plan.comparesTopics() {
 		err = r.Do(func() (err error) {
-			r.counts, err = test.judge(out)
+			r.counts, err = test.checkOutput(out)
 			return err
 		})
 	} else {
-		err = r.askUser(test, in, out, user)
+		err = r.runUserCheck(test, in, out, user)
 	}
 	if err != nil {
 		return err
@@ -100,8 +100,8 @@ func (r *Run) judge(ctx context.Context, test *pipelineTest, user UserCheck) err
 	})
 }
 
-// askUser runs the user's check, if there is one.
-func (r *Run) askUser(test *pipelineTest, in, out *scan, user UserCheck) error {
+// runUserCheck runs the user's check, if there is one.
+func (r *Run) runUserCheck(test *pipelineTest, in, out *scan, user UserCheck) error {
 	var input, output []StoredRecord
 	err := r.Do(func() error {
 		if next := test.unfetched(); next != nil {

@@ -27,7 +27,7 @@ func TestEndedBrokerIsCollected(t *testing.T) {
 			connect := func(self *task.Task, w *env.World) {
 				deadline := self.Now().Plus(time.Second)
 				limits := env.Options{FrameBytesMax: 1, UnsentBytesMax: 1}
-				conn = suite.Must(w.Network.Dial(self, broker.Address(), limits, idleDoor{}, deadline))
+				conn = suite.Must(w.Network.Dial(self, broker.Address(), limits, idleHandler{}, deadline))
 				self.Sleep(time.Second)
 				if survivor == "closed connection" {
 					conn.Close()
@@ -63,9 +63,9 @@ func TestEndedBrokerIsCollected(t *testing.T) {
 	}
 }
 
-// idleDoor ignores the events of a connection.
-type idleDoor struct{}
+// idleHandler ignores the events of a connection.
+type idleHandler struct{}
 
-func (idleDoor) Opened(env.Conn)               {}
-func (idleDoor) Received(env.Conn, *env.Frame) {}
-func (idleDoor) Closed(env.Conn, error)        {}
+func (idleHandler) Opened(env.Conn)               {}
+func (idleHandler) Received(env.Conn, *env.Frame) {}
+func (idleHandler) Closed(env.Conn, error)        {}

@@ -83,8 +83,8 @@ func (n *Nemesis) isolate(machine *sim.Node) (undo func()) {
 			}
 		}
 	}
-	eachLink(n.cluster.World.Cut)
-	return func() { eachLink(n.cluster.World.Mend) }
+	eachLink(n.cluster.World.PartitionLink)
+	return func() { eachLink(n.cluster.World.RepairLink) }
 }
 
 // recoveryText describes the end of a fault. It is empty where the supervisor reports a restart.

@@ -168,7 +168,7 @@ func (t *pipelineTest) checkCommits() (warning string, _ error) {
 	if b.offset == b.first.partition.end()-1 {
 		v.Observed += ", which each restart repeats; commit the offset plus 1"
 	}
-	t.tell(v, b.first, fmt.Sprintf("finds no commit beyond it, %v after the last progress",
+	t.narrate(v, b.first, fmt.Sprintf("finds no commit beyond it, %v after the last progress",
 		t.plan.Timeout))
 	return "", v
 }

@@ -33,12 +33,12 @@ func (t *pipelineTest) Drain(ctx context.Context) error {
 				t.progressAt = now
 			}
 			t.waited = now - t.progressAt
-			patience, awaited := t.idleLimit(out)
+			timeout, awaited := t.idleLimit(out)
 			if t.checkFed() != nil {
-				patience = max(t.plan.Timeout, DefaultTimeout)
+				timeout = max(t.plan.Timeout, DefaultTimeout)
 				awaited = "the input topics to accept the last records"
 			}
-			if t.waited >= patience {
+			if t.waited >= timeout {
 				return t.checkFed()
 			}
 			if awaited != "" && now-reportedAt >= reportInterval {

@@ -59,8 +59,8 @@ func (in *input) wasWritten() bool {
 	return slices.ContainsFunc(in.steps, func(s *storyStep) bool { return s.wrote != nil })
 }
 
-// tell adds the story of a record to a violation. The conclusion is the tester's last step.
-func (t *pipelineTest) tell(v *Violation, in *input, conclusion string) {
+// narrate adds the story of a record to a violation. The conclusion is the tester's last step.
+func (t *pipelineTest) narrate(v *Violation, in *input, conclusion string) {
 	v.Record = in.id
 	v.Story = append(t.story(in),
 		bridge.Event{At: t.cluster.Now(), Kind: bridge.Notice, Who: bridge.Tester, Text: conclusion})

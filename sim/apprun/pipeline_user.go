@@ -69,7 +69,7 @@ func (t *pipelineTest) explainFailure(err error) error {
 	for _, line := range lines {
 		if in := t.named(line); in != nil {
 			v.Observed = strings.TrimSpace(line)
-			t.tell(v, in, "runs the check, which names this record")
+			t.narrate(v, in, "runs the check, which names this record")
 			break
 		}
 	}
@@ -110,7 +110,7 @@ func (t *pipelineTest) checkIsolation() error {
 	v := &Violation{Rule: ruleReadCommitted, Expected: "The application receives no aborted record.",
 		Observed: fmt.Sprintf("the application has received %d aborted records; set "+
 			"isolation.level=read_committed", len(dirty))}
-	t.tell(v, dirty[0], "finds that no consumer has fetched it with read_committed")
+	t.narrate(v, dirty[0], "finds that no consumer has fetched it with read_committed")
 	return v
 }
 

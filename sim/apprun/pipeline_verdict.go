@@ -79,9 +79,9 @@ func (t *pipelineTest) share(n int) string {
 	return fmt.Sprintf("%d of %d input records", n, t.expected)
 }
 
-// judge is the built-in check. The error is a *Violation if the application is at fault. Any other
+// checkOutput is the built-in check. The error is a *Violation if the application is at fault. Any other
 // error means that nothing was proved.
-func (t *pipelineTest) judge(out *scan) (*Counts, error) {
+func (t *pipelineTest) checkOutput(out *scan) (*Counts, error) {
 	lost := t.lost(out)
 	duplicated := t.where(func(in *input) bool { return out.copies[in.index].committed > 1 })
 	dirty := t.where(func(in *input) bool { return in.aborted && out.copies[in.index].committed > 0 })
@@ -129,7 +129,7 @@ func (t *pipelineTest) judge(out *scan) (*Counts, error) {
 	default:
 		return counts, nil
 	}
-	t.tell(v, subject, t.conclusion(subject, out))
+	t.narrate(v, subject, t.conclusion(subject, out))
 	return counts, v
 }
 

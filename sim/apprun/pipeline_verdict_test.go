@@ -63,9 +63,9 @@ func batchOf(word string, offset kafka.Offset) batch.Batch {
 	}
 	switch word {
 	case "commit":
-		b.Control().AppendControl(0, batch.Commit, batch.EndMarker{}.Append(nil))
+		b.Control().AppendControl(0, batch.Commit, batch.TransactionMarker{}.Append(nil))
 	case "abort":
-		b.Control().AppendControl(0, batch.Abort, batch.EndMarker{}.Append(nil))
+		b.Control().AppendControl(0, batch.Abort, batch.TransactionMarker{}.Append(nil))
 	default:
 		b.Append(0, nil, []byte(word))
 	}
@@ -110,7 +110,7 @@ func TestVerdicts(t *testing.T) {
 		test := fourInputs(c.config)
 		out, err := scanOf(test, c.output)
 		if err == nil {
-			_, err = test.judge(out)
+			_, err = test.checkOutput(out)
 		}
 		record := ""
 		if v, ok := errors.AsType[*Violation](err); ok {
@@ -126,7 +126,7 @@ func TestVerdicts(t *testing.T) {
 func TestCommittedLastRecordIsLost(t *testing.T) {
 	test := fourInputs(PipelineConfig{})
 	test.inputs[3].committed = true
-	counts, err := test.judge(suite.Must(scanOf(test, "a1 a1 a2 b1 other")))
+	counts, err := test.checkOutput(suite.Must(scanOf(test, "a1 a1 a2 b1 other")))
 	if v, ok := errors.AsType[*Violation](err); !ok || v.Record != "b2" {
 		t.Errorf("got %v, want b2 to be lost", err)
 	}
@@ -139,7 +139,7 @@ func TestStoryNamesTheDeliveryLimit(t *testing.T) {
 	test := fourInputs(PipelineConfig{})
 	test.inputs[0].fetches = 10
 	test.inputs[0].deliveries = 10
-	_, err := test.judge(suite.Must(scanOf(test, "a2 b1 b2")))
+	_, err := test.checkOutput(suite.Must(scanOf(test, "a2 b1 b2")))
 	if !strings.Contains(fmt.Sprint(err), "none of its 10 deliveries") {
 		t.Errorf("got %v", err)
 	}
@@ -155,7 +155,7 @@ func TestStoryBlamesAReusedSequence(t *testing.T) {
 		"X:a1 X:commit b1 b2": true,
 		"Y:a1 Y:commit b1 b2": false,
 	} {
-		_, err := test.judge(suite.Must(scanOf(test, output)))
+		_, err := test.checkOutput(suite.Must(scanOf(test, output)))
 		if strings.Contains(fmt.Sprint(err), `sequence number 0 for record "a1"`) != blamed {
 			t.Errorf("%s: got %v", output, err)
 		}

@@ -41,7 +41,7 @@ func TestScenariosObeyDisabledFaults(t *testing.T) {
 	suite.LongOnly(t)
 	for _, disabled := range [][]fault.Kind{
 		{fault.NodeKill, fault.DiskStall},
-		{fault.DiskBitRot, fault.NodePowerLoss, fault.NetworkCut},
+		{fault.DiskBitRot, fault.NodePowerLoss, fault.LinkPartition},
 		{fault.NodeTerminate, fault.NodeClockJump},
 	} {
 		runAll(t, everyWorkload(campaign.Everything().Without(disabled...)), func(r *campaign.Result) {
@@ -56,12 +56,12 @@ func TestScenariosObeyDisabledFaults(t *testing.T) {
 
 func TestDirectedFaultsAreCountedAndShown(t *testing.T) {
 	report := campaign.Do(sim.Config{Seed: 5, Nodes: 3, Workload: campaign.Failover, Record: true,
-		Faults: fault.Set(0).With(fault.NodeKill, fault.NetworkCut)}).Report
+		Faults: fault.Set(0).With(fault.NodeKill, fault.LinkPartition)}).Report
 	shown := map[string]int64{}
 	for _, e := range story.Events(report.Recording) {
 		kind, _, _ := strings.Cut(e.Text, " ")
 		shown[kind]++
-		if kind == fault.NetworkCut.String() && e.Until <= e.From {
+		if kind == fault.LinkPartition.String() && e.Until <= e.From {
 			t.Errorf("%q has no duration", e.Text)
 		}
 	}

@@ -37,7 +37,7 @@ func TestUndeclaredFaultFailsTheRun(t *testing.T) {
 		"clock":        func(n *harness.Node) { n.JumpClock(time.Hour) },
 		"stall":        func(n *harness.Node) { n.Disk().Stall() },
 		"removal":      func(n *harness.Node) { n.Disk().RemoveAll("meta.properties") },
-		"cut":          func(n *harness.Node) { n.Run.World.Cut(n.Node.Node, n.Run.Actors()[0].Node) },
+		"cut":          func(n *harness.Node) { n.Run.World.PartitionLink(n.Node.Node, n.Run.Actors()[0].Node) },
 		"another kind": func(n *harness.Node) { n.Run.WithFaults(n.PowerLoss, fault.NodeKill) },
 	} {
 		if rule := violatedRule(t, shape.Draw(1, Replication), inject); rule != "faults-declared" {

@@ -105,7 +105,7 @@ func (r *Run) injectFaults() {
 	r.nodeRot.Start()
 	r.lostWrite.Start()
 	h.WithFaults(func() { scenarios.LimitBandwidth(h) }, fault.NetworkSlowLink)
-	h.WithFaults(func() { scenarios.InjectStaleDNS(h) }, fault.NetworkCutOneWay)
+	h.WithFaults(func() { scenarios.InjectStaleDNS(h) }, fault.LinkPartitionOneWay)
 	r.stateLimit = scenarios.LimitState(h)
 	if r.scenario != nil && r.scenario.start != nil {
 		r.scenario.start(r)
@@ -197,7 +197,7 @@ func (r *Run) runFinalChecks() {
 	if r.follower != nil {
 		h.WithFaults(r.follower.Check, fault.NodeKill, fault.NodePowerLoss)
 	}
-	if h.Cluster.RefusesToStart() {
+	if h.Cluster.FailsToStart() {
 		markAllUnreadable(h)
 	}
 	for _, n := range h.Cluster.Brokers {

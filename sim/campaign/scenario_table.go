@@ -22,13 +22,13 @@ func scenarioTable() []Scenario {
 	}, {
 		Name: "tombstone-expiry", Summary: "Tombstones expire while a replica is behind.",
 		NodesMin: 3, workload: Failover, needs: (*shape.Shape).RacesExpiry,
-		faults: kinds{fault.NodeKill, fault.NodePause, fault.NetworkCut, fault.NetworkSlowLink,
+		faults: kinds{fault.NodeKill, fault.NodePause, fault.LinkPartition, fault.NetworkSlowLink,
 			fault.DiskBitRot},
 		play: func(r *Run) { scenarios.RaceTombstoneExpiry(r.harness, r.checker) },
 	}, {
 		Name: "unclean-election", Summary: "A replica outside the ISR becomes the leader.",
 		NodesMin: 3, also: replication,
-		faults: kinds{fault.NetworkCut, fault.NodeKill, fault.NodeTerminate},
+		faults: kinds{fault.LinkPartition, fault.NodeKill, fault.NodeTerminate},
 		play:   alone(scenarios.ElectUncleanly),
 	}, {
 		Name: "saturated-link", Summary: "A follower catches up over a slow link.",
@@ -43,7 +43,7 @@ func scenarioTable() []Scenario {
 	}, {
 		Name: "changed-addresses", Summary: "A node takes the address of another.",
 		NodesMin: 3, also: replication,
-		faults: kinds{fault.NetworkCutOneWay, fault.NodeKill},
+		faults: kinds{fault.LinkPartitionOneWay, fault.NodeKill},
 		play:   alone(scenarios.ChangeAddresses),
 	}, {
 		Name: "misconfigured-node", Summary: "A node starts with wrong settings, and must refuse.",
@@ -69,7 +69,7 @@ func scenarioTable() []Scenario {
 	}, {
 		Name: "lost-disk", Summary: "A node loses some partitions or its whole disk.",
 		NodesMin: 2, also: []string{Replication, Transactions, Queues, Tiered},
-		faults: kinds{fault.NodeKill, fault.DiskBitRot, fault.NetworkPartition, fault.NetworkCut,
+		faults: kinds{fault.NodeKill, fault.DiskBitRot, fault.NetworkPartition, fault.LinkPartition,
 			fault.NetworkSlowLink},
 		play: func(r *Run) { scenarios.LoseDisk(r.harness, r.checker) },
 	}, {
@@ -202,7 +202,7 @@ func scenarioTable() []Scenario {
 		Name: "damaged-bucket", Summary: "Objects in the bucket are damaged or removed.",
 		also: tiered, needs: scenarios.SuitsBucket,
 		faults: kinds{fault.ObjectsBadRead},
-		play:   alone(scenarios.DamageBucket),
+		play:   alone(scenarios.CorruptBucket),
 	}, {
 		Name: "isolated-bucket", Summary: "A leader cannot reach the bucket.",
 		also: tiered, needs: scenarios.SuitsBucket,
@@ -211,7 +211,7 @@ func scenarioTable() []Scenario {
 	}, {
 		Name: "tiered-election", Summary: "An unclean leader's log diverges from the bucket.",
 		NodesMin: 3, also: tiered, needs: scenarios.SuitsBucket,
-		faults: kinds{fault.ObjectsOutage, fault.NetworkCut, fault.NodeKill, fault.NodeTerminate},
+		faults: kinds{fault.ObjectsOutage, fault.LinkPartition, fault.NodeKill, fault.NodeTerminate},
 		play:   alone(scenarios.ElectOverBucket),
 	}, {
 		Name: "paused-uploads", Summary: "An operator pauses and resumes a topic's uploads.",

@@ -26,7 +26,7 @@ func (r *Run) conclude() *Result {
 	if w.Failure() == nil {
 		r.completed = true
 		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax,
-			Patience: searchTimeout}
+			Timeout: searchTimeout}
 		verdict, searched := h.Recorder.Check(h.Ledger, search)
 		if h.BeforePowerLoss != nil {
 			first, more := h.BeforePowerLoss.Check(h.Ledger, search)

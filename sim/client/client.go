@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// DialPatience is the connection timeout.
-	DialPatience = time.Second
+	// DialTimeout is the connection timeout.
+	DialTimeout = time.Second
 	// RetryPause is the backoff after a failed connection or coordinator lookup.
 	RetryPause = 20 * time.Millisecond
 	// metadataAgeMin is the minimum interval between metadata refreshes, since a partition may stay
@@ -138,7 +138,7 @@ func (c *Client) connect(t *task.Task, b *broker) *Conn {
 
 // dial opens a new connection without caching it.
 func (c *Client) dial(t *task.Task, id kafka.BrokerID, address env.Address) *Conn {
-	dial, request := DialPatience, Patience
+	dial, request := DialTimeout, RequestTimeout
 	if c.options.Timeouts != nil && !c.options.healed() {
 		dial, request = c.options.Timeouts()
 	}

@@ -34,7 +34,7 @@ func partition(number int) kafka.TopicPartition {
 
 func host(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
 
-func (c *cluster) respond(self kafka.BrokerID, q *clienttest.Question) {
+func (c *cluster) respond(self kafka.BrokerID, q *clienttest.Request) {
 	response := q.Request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.MetadataResponse:
@@ -55,15 +55,15 @@ func (c *cluster) respond(self kafka.BrokerID, q *clienttest.Question) {
 		r.Coordinators = []kmsg.FindCoordinatorResponseCoordinator{{NodeID: r.NodeID, Host: r.Host,
 			Port: r.Port}}
 	case *kmsg.ListOffsetsResponse:
-		asked := q.Request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Partition
-		one := kmsg.ListOffsetsResponseTopicPartition{Partition: asked, Offset: int64(self)}
-		if c.leaders[asked] != self {
+		requested := q.Request.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Partition
+		one := kmsg.ListOffsetsResponseTopicPartition{Partition: requested, Offset: int64(self)}
+		if c.leaders[requested] != self {
 			one.ErrorCode = int16(kafka.ErrNotLeaderOrFollower)
 		}
 		r.Topics = []kmsg.ListOffsetsResponseTopic{{
 			Partitions: []kmsg.ListOffsetsResponseTopicPartition{one}}}
 	}
-	q.Answer(response)
+	q.Respond(response)
 }
 
 // withCluster runs do with a client and a cluster in a world without faults.
@@ -74,7 +74,7 @@ func withCluster(t *testing.T, do func(on *task.Task, c *client.Client, of *clus
 	for id := kafka.BrokerID(1); id <= 3; id++ {
 		of.nodes = append(of.nodes, world.AddNode(host(id), 1, func(w *env.World) {
 			clienttest.Serve(w, env.Address(host(id)+":9092"),
-				func(q *clienttest.Question) { of.respond(id, q) })
+				func(q *clienttest.Request) { of.respond(id, q) })
 		}))
 	}
 	stamps, done := int64(0), false
@@ -107,11 +107,11 @@ func probeLeader(on *task.Task, c *client.Client, number int) int64 {
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Partition: int32(number)}}}}
 	_, response := conn.Call(on, request)
-	answer, ok := response.(*kmsg.ListOffsetsResponse)
-	if !ok || answer.Topics[0].Partitions[0].ErrorCode != 0 {
+	listed, ok := response.(*kmsg.ListOffsetsResponse)
+	if !ok || listed.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0
 	}
-	return answer.Topics[0].Partitions[0].Offset
+	return listed.Topics[0].Partitions[0].Offset
 }
 
 // eventually retries probeLeader until it succeeds.

@@ -35,9 +35,9 @@ type Options struct {
 	// Healed reports whether all faults have ended. A connection opened after that is called sound:
 	// the broker must respond to every request on it. If Healed is nil, no connection is sound.
 	Healed func() bool
-	// LoginAt returns the credentials that Dial uses for an address. A nil function or result disables
+	// CredentialsAt returns the credentials that Dial uses for an address. A nil function or result disables
 	// authentication.
-	LoginAt func(env.Address) *config.Login
+	CredentialsAt func(env.Address) *config.Login
 	// Stamp returns the sequence numbers for requests and responses; see Call. Required.
 	Stamp func() int64
 	// Complain is called when a broker violates the protocol. Required.
@@ -45,7 +45,7 @@ type Options struct {
 	// Unthrottled means that the client has no quota, so any throttle time is a violation.
 	Unthrottled bool
 	// Timeouts, if set, chooses the timeouts of each connection that a Client opens while faults are
-	// active. They replace DialPatience and Patience.
+	// active. They replace DialTimeout and Patience.
 	Timeouts func() (dial, request time.Duration)
 	// Observe, if set, is called with every response and its latency. The latency is measured from
 	// when the request was sent, or from the previous response on the connection if that is later.
@@ -72,10 +72,10 @@ func (o *Options) healed() bool { return o.Healed != nil && o.Healed() }
 func (o *Options) complain(format string, args ...any) { o.Complain(fmt.Sprintf(format, args...)) }
 
 const (
-	// Patience is the request timeout while faults are active. soundTimeout applies on a sound
+	// RequestTimeout is the request timeout while faults are active. soundTimeout applies on a sound
 	// connection, where exceeding it is a violation.
-	Patience     = 2 * time.Second
-	soundTimeout = 30 * time.Second
+	RequestTimeout = 2 * time.Second
+	soundTimeout   = 30 * time.Second
 )
 
 // Conn is a connection to a broker. Requests may be pipelined.
@@ -123,19 +123,19 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 		name = strings.ReplaceAll(name, Unreadable, invalidSequences[0])
 	}
 	c := &Conn{options: o, formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID(name)),
-		broker: kafka.NoBroker, timeout: Patience}
+		broker: kafka.NoBroker, timeout: RequestTimeout}
 	if o.Watch != nil {
 		c.watcher = o.Watch(to)
 	}
 	limits := env.Options{FrameBytesMax: frameBytesMax, UnsentBytesMax: frameBytesMax}
-	conn, err := o.World.Network.Dial(t, to, limits, (*door)(c), deadline)
+	conn, err := o.World.Network.Dial(t, to, limits, (*connHandler)(c), deadline)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", to, err)
 	}
 	c.conn = conn
 	c.sound = o.healed()
-	if o.LoginAt != nil && o.LoginAt(to) != nil {
-		if _, err := c.Login(t, *o.LoginAt(to)).LogIn(); err != nil {
+	if o.CredentialsAt != nil && o.CredentialsAt(to) != nil {
+		if _, err := c.SASL(t, *o.CredentialsAt(to)).Authenticate(); err != nil {
 			c.Close()
 			return nil, fmt.Errorf("authenticate to %s: %w", to, err)
 		}
@@ -219,21 +219,21 @@ func (c *Conn) Deadline(t *task.Task) kafka.Instant {
 		return t.Now().Plus(soundTimeout)
 	}
 	if c.options.healed() {
-		return t.Now().Plus(Patience)
+		return t.Now().Plus(RequestTimeout)
 	}
 	return t.Now().Plus(c.timeout)
 }
 
-// Call sends a request and waits for the response; see Answer.
+// Call sends a request and waits for the response; see Await.
 func (c *Conn) Call(t *task.Task, r kmsg.Request) (*Call, kmsg.Response) {
 	call := c.Send(r, true)
-	return call, c.Answer(t, call, 0)
+	return call, c.Await(t, call, 0)
 }
 
-// Answer waits for a call's response until Deadline plus extra. It returns nil if the outcome is
+// Await waits for a call's response until Deadline plus extra. It returns nil if the outcome is
 // unknown, and then closes the connection so that a late response cannot be mistaken for another
 // call's.
-func (c *Conn) Answer(t *task.Task, call *Call, extra time.Duration) kmsg.Response {
+func (c *Conn) Await(t *task.Task, call *Call, extra time.Duration) kmsg.Response {
 	response, err := call.Await(t, c.Deadline(t).Plus(extra))
 	if errors.Is(err, task.ErrDeadline) {
 		c.GiveUp(call)
@@ -298,18 +298,18 @@ func (c *Conn) end(cause error) {
 	}
 }
 
-// door implements env.Door, the callbacks through which the network reports a connection's events.
+// connHandler implements env.ConnHandler, the callbacks through which the network reports a connection's events.
 // It is a separate type so that Conn does not export them.
-type door Conn
+type connHandler Conn
 
-// Opened implements env.Door.
-func (d *door) Opened(env.Conn) {}
+// Opened implements env.ConnHandler.
+func (d *connHandler) Opened(env.Conn) {}
 
-// Closed implements env.Door.
-func (d *door) Closed(_ env.Conn, cause error) { (*Conn)(d).end(cause) }
+// Closed implements env.ConnHandler.
+func (d *connHandler) Closed(_ env.Conn, cause error) { (*Conn)(d).end(cause) }
 
-// Received implements env.Door.
-func (d *door) Received(_ env.Conn, frame *env.Frame) {
+// Received implements env.ConnHandler.
+func (d *connHandler) Received(_ env.Conn, frame *env.Frame) {
 	payload := append([]byte(nil), frame.Payload...)
 	frame.Release()
 	c := (*Conn)(d)

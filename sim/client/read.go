@@ -101,8 +101,8 @@ func (r *Reader) ReadAll(records []byte) (Fetched, error) {
 	return *f, nil
 }
 
-// Forget clears the cache but keeps the codecs' buffers.
-func (r *Reader) Forget() { r.fetched, r.known = Fetched{}, nil }
+// Reset clears the cache but keeps the codecs' buffers.
+func (r *Reader) Reset() { r.fetched, r.known = Fetched{}, nil }
 
 // recordsOf returns a batch's records as if it were at offset 0.
 func (r *Reader) recordsOf(b batch.Batch) ([]Read, error) {

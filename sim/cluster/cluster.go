@@ -152,7 +152,7 @@ func (c *Cluster) Isolate(n *server.Node) {
 	faults.Set(fault.NetworkPartition, n.Name(), isolated, true)
 	defer faults.Mute()()
 	for _, other := range c.Nodes {
-		c.World.Cut(n.Node, other.Node)
+		c.World.PartitionLink(n.Node, other.Node)
 	}
 }
 
@@ -160,7 +160,7 @@ func (c *Cluster) Isolate(n *server.Node) {
 func (c *Cluster) Reconnect(n *server.Node) {
 	c.World.Trace().Directed.Set(fault.NetworkPartition, n.Name(), isolated, false)
 	for _, other := range c.Nodes {
-		c.World.Mend(n.Node, other.Node)
+		c.World.RepairLink(n.Node, other.Node)
 	}
 }
 

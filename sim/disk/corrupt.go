@@ -26,7 +26,7 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	}
 	d.record(fault.DiskBitRot, "a bit flips in %s, byte %d", name, position)
 	d.harm.Flips++
-	d.damage(name)
+	d.noteCorruption(name)
 	n.cache[i], n.tracker = flipped(n.cache[i]), nil
 	value := n.cache[i].data[position%pageSize]
 	if undone := slices.Index(n.wrong, wrongByte{position, value ^ mask}); undone >= 0 {

@@ -229,7 +229,7 @@ func (d *Disk) rename(from, to string) error {
 // It reports whether the name existed.
 func (d *Disk) RemoveAll(name string) bool {
 	d.harm.Edits++
-	d.damage(name)
+	d.noteCorruption(name)
 	e, dir, err := d.lookup(name)
 	if err != nil {
 		return false

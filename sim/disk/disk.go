@@ -19,8 +19,8 @@ import (
 type Config struct {
 	// Total is the capacity in bytes.
 	Total int64
-	// Aside is the emergency reserve, which Preallocate and Reserve cannot use; see env.Disk.
-	Aside int64
+	// Reserve is the emergency reserve, which Preallocate and Reserve cannot use; see env.Disk.
+	Reserve int64
 	// Sync, Through and Read are the base latencies of a sync, a write-through and an uncached read.
 	Sync, Through, Read time.Duration
 }
@@ -28,7 +28,7 @@ type Config struct {
 // DefaultConfig returns a fast SSD that is large enough for tests.
 func DefaultConfig() Config {
 	return Config{
-		Total: 4 << 30, Aside: 4 << 20, Sync: 150 * time.Microsecond,
+		Total: 4 << 30, Reserve: 4 << 20, Sync: 150 * time.Microsecond,
 		Through: 80 * time.Microsecond, Read: 60 * time.Microsecond,
 	}
 }
@@ -101,8 +101,8 @@ type Disk struct {
 	// FileKind, when set, classifies a path for Reached. The empty path is the log directory itself.
 	FileKind func(name string) string
 	flipped  []FlippedBit
-	// damaged lists the replicas whose files were damaged; see replicaOf.
-	damaged []string
+	// corrupted lists the replicas whose files were damaged; see replicaOf.
+	corrupted []string
 	// throughs counts the successful write-throughs.
 	throughs uint64
 	// Spare, when set, reports whether a byte is exempt from bit flips because no program could detect
@@ -137,12 +137,12 @@ func (d *Disk) fits(pages int) bool {
 
 // fitsOutsideReserve is like fits, but does not use the reserve.
 func (d *Disk) fitsOutsideReserve(pages int) bool {
-	return pages == 0 || d.fits(pages+int(d.config.Aside/pageSize))
+	return pages == 0 || d.fits(pages+int(d.config.Reserve/pageSize))
 }
 
 // free returns the free bytes, excluding the reserve.
 func (d *Disk) free() int64 {
-	return max(0, d.config.Total-d.squeezed-d.used*pageSize-d.config.Aside)
+	return max(0, d.config.Total-d.squeezed-d.used*pageSize-d.config.Reserve)
 }
 
 // Space returns the free bytes, excluding the reserve, and the capacity.
@@ -155,12 +155,12 @@ func (d *Disk) Resize(total int64) { d.config.Total = total }
 // That includes the reserve. Unlike Squeeze it is not a fault, and outlasts Heal.
 func (d *Disk) Occupy(bytes int64) {
 	d.used -= d.foreign
-	d.foreign = max(0, (bytes-d.config.Aside)/pageSize-d.used)
+	d.foreign = max(0, (bytes-d.config.Reserve)/pageSize-d.used)
 	d.used += d.foreign
 }
 
 // Full reports whether the disk is out of inodes or has little free space beyond the reserve.
-func (d *Disk) Full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
+func (d *Disk) Full() bool { return d.free() <= d.config.Reserve/4 || d.inodes.out }
 
 // losesReserve decides whether a write fails although the file had already allocated space for it
 // (fault.DiskLostReserve). That happens only on a completely full disk.
@@ -175,21 +175,21 @@ func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
 	return value, lost
 }
 
-// HasAside reports whether the emergency reserve (Config.Aside) is available.
-func (d *Disk) HasAside() bool {
-	return d.config.Aside > 0 && d.fits(int(d.config.Aside/pageSize)) && !d.inodes.lackReserve()
+// HasReserve reports whether the emergency reserve (Config.Reserve) is available.
+func (d *Disk) HasReserve() bool {
+	return d.config.Reserve > 0 && d.fits(int(d.config.Reserve/pageSize)) && !d.inodes.lackReserve()
 }
 
-// HadAside reports whether the reserve has been available continuously since an instant.
-func (d *Disk) HadAside(since kafka.Instant) bool {
-	return d.HasAside() && d.reserveRestoredAt <= since
+// HadReserve reports whether the reserve has been available continuously since an instant.
+func (d *Disk) HadReserve(since kafka.Instant) bool {
+	return d.HasReserve() && d.reserveRestoredAt <= since
 }
 
 // Squeeze reduces the free space to at most left bytes, not counting the reserve, until Unsqueeze.
 func (d *Disk) Squeeze(left int64) {
 	d.recordWhile(fault.DiskFull, noSpace, true)
 	d.unsqueeze() // if TakeAll hid the reserve, record that it is available again
-	d.setSqueezed(max(0, d.config.Total-d.used*pageSize-left-d.config.Aside))
+	d.setSqueezed(max(0, d.config.Total-d.used*pageSize-left-d.config.Reserve))
 }
 
 // TakeAll hides all free space, including the reserve, until Unsqueeze.
@@ -212,7 +212,7 @@ func (d *Disk) Unsqueeze() {
 }
 
 func (d *Disk) unsqueeze() {
-	if d.squeezed > 0 && !d.HasAside() {
+	if d.squeezed > 0 && !d.HasReserve() {
 		d.reserveRestoredAt = d.scheduler.Now()
 	}
 	d.setSqueezed(0)
@@ -398,7 +398,7 @@ func (d *Disk) FlipBit(value uint64) bool {
 	n.flags[i] |= diverged
 	d.record(fault.DiskBitRot, "a bit flips in %s, byte %d", n.label, at)
 	d.harm.Flips++
-	d.damage(n.label)
+	d.noteCorruption(n.label)
 	n.wrong = append(n.wrong, wrongByte{int64(at), g.data[at%pageSize]})
 	d.flipped = append(d.flipped,
 		FlippedBit{n.label, kafka.Position(at), n.lastThrough.covers(int64(at))})

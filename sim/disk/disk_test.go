@@ -438,7 +438,7 @@ func TestFullDisk(t *testing.T) {
 			l.t.Errorf("create: %v", err)
 		}
 		l.node.Disk().Unsqueeze()
-		if disk := l.node.Disk(); !disk.HasAside() || disk.HadAside(began) {
+		if disk := l.node.Disk(); !disk.HasReserve() || disk.HadReserve(began) {
 			l.t.Error("what is kept aside was there all the time")
 		}
 		suite.MustSucceed(f.WriteAt(make([]byte, 5*4096), 3*4096))

@@ -98,7 +98,7 @@ func (f *file) write(p []byte, position int64) error {
 	tr.Number(f.node.number<<40 ^ uint64(position))
 	tr.Bytes(p)
 	if tr.Watching() {
-		tr.Say("%s: write %s [%d, %d)", m.lane.Name, f.name, position, position+int64(len(p)))
+		tr.Printf("%s: write %s [%d, %d)", m.lane.Name, f.name, position, position+int64(len(p)))
 	}
 	f.recordWrite(position, len(p))
 	if _, err := m.disk.failsNow(Write, f.node.kind, f.name); err != nil {

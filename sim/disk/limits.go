@@ -15,8 +15,8 @@ type Descriptors struct {
 	// limit applies while limited is set.
 	limit   int
 	limited bool
-	// Refusals counts the calls that have failed with env.ErrNoDescriptors.
-	Refusals int
+	// Rejections counts the calls that have failed with env.ErrNoDescriptors.
+	Rejections int
 	// OnSegmentOpened, if set, is called with a shard's number of open segments on one disk.
 	OnSegmentOpened func(segments int)
 	// OnSegmentCreated, if set, is called with the name of each new segment.
@@ -64,7 +64,7 @@ func (m *Mount) needDescriptor() error {
 	if t == nil || !t.limited || m.lane.Gone() || t.Open() < t.limit {
 		return nil
 	}
-	t.Refusals++
+	t.Rejections++
 	return env.ErrNoDescriptors
 }
 
@@ -91,8 +91,8 @@ func (f *file) hold(change int) {
 }
 
 const (
-	// InodesAside is the usual reserve of inodes, as in package diskio.
-	InodesAside = 512
+	// ReserveInodes is the usual reserve of inodes, as in package diskio.
+	ReserveInodes = 512
 	// inodesToResume is the number of free inodes that ends a shortage.
 	inodesToResume = 16
 )
@@ -101,8 +101,8 @@ const (
 type inodes struct {
 	limited, out bool
 	// free counts the ordinary inodes and aside the reserved ones. A released inode refills the
-	// reserve first, up to asideMax.
-	free, aside, asideMax int
+	// reserve first, up to reservedMax.
+	free, reserved, reservedMax int
 }
 
 // LimitInodes sets the numbers of free and reserved inodes, until UnlimitInodes or Heal. The disk
@@ -110,7 +110,7 @@ type inodes struct {
 // OutOfInodes from the start.
 func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 	d.UnlimitInodes()
-	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}
+	d.inodes = inodes{limited: true, out: noticed, free: free, reserved: aside, reservedMax: aside}
 	d.disturbWhile(disturbance.DiskFull, &d.inodes, true)
 	d.recordWhile(fault.DiskNoInodes, noInodes, true)
 }
@@ -125,11 +125,11 @@ func (d *Disk) UnlimitInodes() {
 	d.disturbWhile(disturbance.DiskFull, &d.inodes, false)
 }
 
-func (n *inodes) lackReserve() bool { return n.limited && n.asideMax == 0 }
+func (n *inodes) lackReserve() bool { return n.limited && n.reservedMax == 0 }
 
 // need fails if no inode is left, not even in the reserve.
 func (n *inodes) need() error {
-	if n.out = n.out || n.limited && n.free == 0; n.limited && n.free+n.aside == 0 {
+	if n.out = n.out || n.limited && n.free == 0; n.limited && n.free+n.reserved == 0 {
 		return env.ErrNoInodes
 	}
 	return nil
@@ -138,14 +138,14 @@ func (n *inodes) need() error {
 func (n *inodes) take() {
 	if n.free > 0 {
 		n.free--
-	} else if n.aside > 0 {
-		n.aside--
+	} else if n.reserved > 0 {
+		n.reserved--
 	}
 }
 
 func (n *inodes) release() {
-	if n.aside < n.asideMax {
-		n.aside++
+	if n.reserved < n.reservedMax {
+		n.reserved++
 	} else if n.limited {
 		n.free++
 		n.out = n.out && n.free < inodesToResume

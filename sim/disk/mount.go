@@ -137,7 +137,7 @@ func (m *Mount) trace(verb Verb, name string) {
 	tr := m.disk.scheduler.Trace
 	tr.Text(verb.String())
 	if tr.Watching() {
-		tr.Say("%s: %s %s", m.lane.Name, verb, name)
+		tr.Printf("%s: %s %s", m.lane.Name, verb, name)
 	}
 }
 

@@ -251,7 +251,7 @@ func (n *inode) spoil(i int, contents *page, stale bool) {
 		wrong: d.pages.copyOf(contents)}
 	d.badBlocks = append(d.badBlocks, b)
 	d.harm.Flips++
-	d.damage(n.label)
+	d.noteCorruption(n.label)
 	n.platter[i] = b.wrong.hold()
 	if n.flags[i]&dirty == 0 {
 		n.flags[i] |= diverged

@@ -48,7 +48,7 @@ func (d *Disk) Empty(name string) bool {
 		return false
 	}
 	d.harm.Edits++
-	d.damage(name)
+	d.noteCorruption(name)
 	d.record(fault.DiskBitRot, "%s is emptied", name)
 	e.file.truncate(0)
 	for _, m := range d.mounts {

@@ -29,16 +29,16 @@ func maze(c sim.Config) Outcome {
 		o.Features = append(o.Features, campaign.Feature{Class: "transition", Name: name,
 			Moment: campaign.Moment{Transition: name, At: at, InFaults: true}})
 	}
-	door := 0
+	entrance := 0
 	for _, b := range c.Branches {
-		if e := b.Event; e != nil && door < len(keys) && e.After == fmt.Sprint("door ", door) &&
-			(candidate{e.Effect, e.Step}) == keys[door] {
-			if door++; b == c.Branches[len(c.Branches)-1] {
-				reach(fmt.Sprint("door ", door))
+		if e := b.Event; e != nil && entrance < len(keys) && e.After == fmt.Sprint("door ", entrance) &&
+			(candidate{e.Effect, e.Step}) == keys[entrance] {
+			if entrance++; b == c.Branches[len(c.Branches)-1] {
+				reach(fmt.Sprint("door ", entrance))
 			}
 		}
 	}
-	if door == len(keys) {
+	if entrance == len(keys) {
 		return failed("maze", "the last door is open")
 	}
 	if len(c.Branches) == 0 && c.Seed%20 == 0 {

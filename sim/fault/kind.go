@@ -22,8 +22,8 @@ const (
 	NetworkHalfOpen
 	NetworkDialRefused
 	NetworkDialHang
-	NetworkCut
-	NetworkCutOneWay
+	LinkPartition
+	LinkPartitionOneWay
 	NetworkSlowLink
 	DiskLostPages
 	DiskTornPages
@@ -175,9 +175,9 @@ var catalogue = [Kinds]Entry{
 		"a connection to a listening port is refused", 20_000, Called, false},
 	NetworkDialHang: {"network.dial-hang",
 		"a connection attempt hangs", 20_000, Called, false},
-	NetworkCut: {"network.cut",
+	LinkPartition: {"network.cut",
 		"the link between two nodes is temporarily down", 500_000, Scheduled, false},
-	NetworkCutOneWay: {"network.cut-one-way",
+	LinkPartitionOneWay: {"network.cut-one-way",
 		"a link is temporarily down in one direction", 500_000, Scheduled, false},
 	NetworkSlowLink: {"network.slow-link",
 		"a link temporarily has high latency", 500_000, Scheduled, false},

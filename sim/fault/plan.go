@@ -179,9 +179,9 @@ func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
 	return d.Value, true
 }
 
-// Asked returns the number of draws of a kind on a node. Two runs of the same seed must have the
+// Draws returns the number of draws of a kind on a node. Two runs of the same seed must have the
 // same count.
-func (p *Plan) Asked(k Kind, node int) uint32 {
+func (p *Plan) Draws(k Kind, node int) uint32 {
 	if node+1 >= len(p.draws) {
 		return 0
 	}

@@ -200,11 +200,11 @@ func (c *Checker) HandleEvent(n *server.Node, kind string) {
 		c.watchMetadata(n)
 	case broker.SnapshotInstalled:
 		c.snapshotInstalled(n)
-	case broker.LogIsCut, broker.VotersChange, broker.ISRChanges:
+	case broker.TruncationEvent, broker.VotersChange, broker.ISRChanges:
 		// Check now, because the evidence would be gone by the next poll: a follower soon refetches
 		// records that it wrongly truncated, and followers soon replicate records that were committed too
 		// early.
-		if kind != broker.LogIsCut || c.admitsTruncationCheck() {
+		if kind != broker.TruncationEvent || c.admitsTruncationCheck() {
 			c.Check()
 		}
 	}
@@ -309,8 +309,8 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 			if refetchesLog(n, q) {
 				c.QuorumStateLost(n) // a crash may have kept it from copying the file to its new log
 			}
-			if !q.Loss.Vote || !isDamaged(n) { // skip a node that is still recovering its lost vote
-				c.checkQuorum(n, q.Told())
+			if !q.Loss.Vote || !isCorrupt(n) { // skip a node that is still recovering its lost vote
+				c.checkQuorum(n, q.AnnouncedState())
 			}
 			c.checkQuorumLeader(n, q)
 			c.checkMetadataLog(n, q)

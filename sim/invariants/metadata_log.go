@@ -63,13 +63,13 @@ func (c *Checker) checkMetadataLog(n *server.Node, q *quorum.Quorum) {
 
 // refetchesLog reports whether a node is recovering a log that a fault may have corrupted.
 func refetchesLog(n *server.Node, q *quorum.Quorum) bool {
-	return q.Loss.Log.End > 0 && isDamaged(n)
+	return q.Loss.Log.End > 0 && isCorrupt(n)
 }
 
-// isDamaged reports whether a fault has corrupted or removed files of a node other than those of
+// isCorrupt reports whether a fault has corrupted or removed files of a node other than those of
 // its replicas. Otherwise no rule accepts the node's claim to have lost metadata or its vote.
-func isDamaged(n *server.Node) bool {
-	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return d.Damaged("") })
+func isCorrupt(n *server.Node) bool {
+	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return d.IsCorrupt("") })
 }
 
 // checkIdentity checks that a directory ID is new. It is called when a node is first seen with a
@@ -108,7 +108,7 @@ func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
 		other := c.quorumOf(c.node(voter.ID))
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
-			(other.Loss.Log.End >= committed && isDamaged(c.node(voter.ID))) {
+			(other.Loss.Log.End >= committed && isCorrupt(c.node(voter.ID))) {
 			have++
 		}
 	}

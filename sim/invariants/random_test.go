@@ -120,8 +120,8 @@ func (u *randomUser) fault() {
 			u.world.RunAt(end, n.Pause())
 		case 1:
 			for _, other := range u.config.Nodes {
-				u.world.Cut(n.Node, other.Node)
-				u.world.RunAt(end, func() { u.world.Mend(n.Node, other.Node) })
+				u.world.PartitionLink(n.Node, other.Node)
+				u.world.RunAt(end, func() { u.world.RepairLink(n.Node, other.Node) })
 			}
 		default:
 			n.KeepDown()

@@ -20,7 +20,7 @@ func TestSingleNodeHasNoChecker(t *testing.T) {
 	if c != nil {
 		t.Fatal("a single node has a checker")
 	}
-	c.HandleEvent(nil, broker.LogIsCut)
+	c.HandleEvent(nil, broker.TruncationEvent)
 	c.CheckAcknowledged(kafka.TopicPartition{}, 0)
 	c.CheckEpochs()
 }

@@ -10,7 +10,7 @@ import (
 //   - A member's session or rebalance timeout expired. If several members expire, the group epoch
 //     is bumped either once in total or once per member.
 //   - The assignment interval has not elapsed yet. This is returned as an event only if the known
-//     bounds on the broker's clock allow both outcomes, so that the judge tries both.
+//     bounds on the broker's clock allow both outcomes, so that the checker tries both.
 func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	c := g.Consumers
 	if c == nil {

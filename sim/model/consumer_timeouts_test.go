@@ -14,17 +14,17 @@ func TestLastConsumersMayExpireTogether(t *testing.T) {
 	const epoch = 5
 	late := after(0, 60_000)
 	for bumps, legal := range []bool{false, true, true, false} {
-		j := NewJudge("own-", Broker{ID: 1})
+		j := NewChecker("own-", Broker{ID: 1})
 		c := &Consumers{Epoch: epoch, AssignmentEpoch: epoch}
 		c.add(&Consumer{ID: "a", Epoch: epoch})
 		c.add(&Consumer{ID: "b", Epoch: epoch})
 		j.states[0].groupOrNew(&Exchange{}, "own-group").Consumers = c
 		for _, id := range []string{"a", "b"} {
-			if err := j.Answered(findsItselfExpired(id, late)); err != nil {
+			if err := j.OnResponse(findsItselfExpired(id, late)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		err := j.Answered(joinsWithoutTopics(epoch+int32(bumps), late))
+		err := j.OnResponse(joinsWithoutTopics(epoch+int32(bumps), late))
 		if (err == nil) != legal {
 			t.Errorf("%d epoch bumps: %v", bumps, err)
 		}

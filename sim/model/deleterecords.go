@@ -65,7 +65,7 @@ func (k *Kafka) deleteBefore(x *Exchange, t *Topic,
 		before = log.learnHighWatermark(seen)
 	} else if x.Seen == nil || responded && one.ErrorCode == 0 {
 		// The request succeeded, so the high watermark has reached the offset. An unanswered request is
-		// assumed to succeed here; the judge separately tries the state in which it was never applied.
+		// assumed to succeed here; the checker separately tries the state in which it was never applied.
 		log.learnHighWatermark(before)
 	}
 	if before < 0 || before > log.HighWatermark {
@@ -73,7 +73,7 @@ func (k *Kafka) deleteBefore(x *Exchange, t *Topic,
 		return result
 	}
 	log.learnStart(seen)
-	log.Start, log.StartTold = max(log.Start, before), max(log.StartTold, before)
+	log.Start, log.StartReported = max(log.Start, before), max(log.StartReported, before)
 	result.LowWatermark = int64(log.reportedStart(seen))
 	return result
 }

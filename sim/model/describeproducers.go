@@ -56,7 +56,7 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 	}
 	var all []activeProducer
 	for _, p := range l.Producers {
-		if p.Forgotten {
+		if p.Expired {
 			continue
 		}
 		at := slices.IndexFunc(seen, func(s activeProducer) bool { return s.ProducerID == int64(p.ID) })

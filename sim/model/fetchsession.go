@@ -40,8 +40,8 @@ type Member struct {
 	LastFetchedEpoch   kafka.LeaderEpoch
 	BytesMax           int32
 
-	// ToldHighWatermark and ToldStart are the offsets last returned in the session, or -1.
-	ToldHighWatermark, ToldStart kafka.Offset
+	// ReportedHighWatermark and ReportedStart are the offsets last returned in the session, or -1.
+	ReportedHighWatermark, ReportedStart kafka.Offset
 	// Found is set once a fetch has found that the topic exists.
 	Found bool
 }
@@ -109,7 +109,7 @@ func requestedPartitions(q *kmsg.FetchRequest) []*Member {
 				Partition: p.Partition, Offset: kafka.Offset(p.FetchOffset),
 				CurrentLeaderEpoch: kafka.LeaderEpoch(p.CurrentLeaderEpoch),
 				LastFetchedEpoch:   kafka.LeaderEpoch(p.LastFetchedEpoch), BytesMax: p.PartitionMaxBytes,
-				ToldHighWatermark: kafka.NoOffset, ToldStart: kafka.NoOffset})
+				ReportedHighWatermark: kafka.NoOffset, ReportedStart: kafka.NoOffset})
 		}
 	}
 	return all
@@ -119,8 +119,8 @@ func requestedPartitions(q *kmsg.FetchRequest) []*Member {
 func upsertPartition(members []*Member, wanted *Member) []*Member {
 	for _, m := range members {
 		if m.Topic == wanted.Topic && m.ID == wanted.ID && m.Partition == wanted.Partition {
-			wanted.ToldHighWatermark, wanted.ToldStart, wanted.Found =
-				m.ToldHighWatermark, m.ToldStart, m.Found
+			wanted.ReportedHighWatermark, wanted.ReportedStart, wanted.Found =
+				m.ReportedHighWatermark, m.ReportedStart, m.Found
 			*m = *wanted
 			return members
 		}
@@ -134,10 +134,10 @@ func upsertPartition(members []*Member, wanted *Member) []*Member {
 func (m *Member) updateSent(p *fetched) (changed bool) {
 	highWatermark, start := kafka.Offset(p.HighWatermark), kafka.Offset(p.LogStartOffset)
 	changed = p.ErrorCode != 0 || len(p.RecordBatches) > 0 || p.DivergingEpoch.EndOffset >= 0 ||
-		highWatermark != m.ToldHighWatermark || start != m.ToldStart
-	m.ToldHighWatermark, m.ToldStart = highWatermark, start
+		highWatermark != m.ReportedHighWatermark || start != m.ReportedStart
+	m.ReportedHighWatermark, m.ReportedStart = highWatermark, start
 	if p.ErrorCode != 0 {
-		m.ToldHighWatermark = kafka.NoOffset
+		m.ReportedHighWatermark = kafka.NoOffset
 	}
 	return changed
 }
@@ -146,6 +146,6 @@ func (m *Member) updateSent(p *fetched) (changed bool) {
 func (m *Member) unchanged() fetched {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.Partition = m.Partition
-	p.HighWatermark, p.LogStartOffset = int64(m.ToldHighWatermark), int64(m.ToldStart)
+	p.HighWatermark, p.LogStartOffset = int64(m.ReportedHighWatermark), int64(m.ReportedStart)
 	return p
 }

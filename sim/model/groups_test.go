@@ -66,14 +66,14 @@ func newExchange(request kmsg.Request, seen kmsg.Response) *Exchange {
 // checkScenario checks the exchanges and returns the first mismatch. Each exchange takes 3 seconds,
 // which covers the initial rebalance delay.
 func checkScenario(all []*Exchange) error {
-	j := NewJudge("own-", Broker{ID: 1})
+	j := NewChecker("own-", Broker{ID: 1})
 	topic := &Topic{Name: "own-topic", Partitions: []*Partition{{}}}
 	j.states[0].Topics = append(j.states[0].Topics, topic)
 	now := kafka.Instant(0)
 	for _, x := range all {
 		x.Called, x.Returned = now, after(now, 3_000)
 		now = x.Returned
-		if err := j.Answered(x); err != nil {
+		if err := j.OnResponse(x); err != nil {
 			return err
 		}
 	}

@@ -135,14 +135,14 @@ func (m *Membership) generatedID(name string, x *Exchange) string {
 // when another response reveals the real ID.
 const unknownIDPrefix = "an id that the client was not told, of "
 
-// IsTold reports whether id is a real member ID rather than a placeholder.
-func IsTold(id string) bool { return !strings.HasPrefix(id, unknownIDPrefix) }
+// IsAssigned reports whether id is a real member ID rather than a placeholder.
+func IsAssigned(id string) bool { return !strings.HasPrefix(id, unknownIDPrefix) }
 
 // learn gives id to the first member that still has a placeholder ID (see unknownIDPrefix). It does
 // nothing if a member already has id.
 func (m *Membership) learn(id string) {
 	at := slices.IndexFunc(m.Members,
-		func(one *GroupMember) bool { return !IsTold(one.ID) })
+		func(one *GroupMember) bool { return !IsAssigned(one.ID) })
 	if at < 0 || m.member(id) != nil {
 		return
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The judge assumes a background event, such as a session or transaction timeout, only when a
-// response requires it. A later response may prove that the event happened earlier. The judge then
+// The checker assumes a background event, such as a session or transaction timeout, only when a
+// response requires it. A later response may prove that the event happened earlier. The checker then
 // looks back: it replays the recent history, trying every possible background event in the affected
 // group or transaction.
 
@@ -19,7 +19,7 @@ const (
 	replayStatesMax = statesMax
 )
 
-// past is an entry of the history: a checked moment (an event, see judge.go) and the possible
+// past is an entry of the history: a checked moment (an event, see checker.go) and the possible
 // states before it.
 type past struct {
 	moment
@@ -30,7 +30,7 @@ type past struct {
 }
 
 // remember adds a moment to the history before it is applied.
-func (j *Judge) remember(m moment) {
+func (j *Checker) remember(m moment) {
 	if len(j.past) == 2*pastMax {
 		j.past = slices.Delete(j.past, 0, pastMax)
 	}
@@ -38,13 +38,13 @@ func (j *Judge) remember(m moment) {
 }
 
 // shallowCopies returns copies of states that can be checked without affecting the originals. A
-// shallow copy is enough, because the judge modifies only top-level fields and the slices Late and
-// Told in place.
+// shallow copy is enough, because the checker modifies only top-level fields and the slices Late and
+// Delivered in place.
 func shallowCopies(states []*Kafka) []*Kafka {
 	same := make([]*Kafka, len(states))
 	for i, k := range states {
 		one := *k
-		one.Late, one.Told = slices.Clone(k.Late), slices.Clone(k.Told)
+		one.Late, one.Delivered = slices.Clone(k.Late), slices.Clone(k.Delivered)
 		same[i] = &one
 	}
 	return same
@@ -52,7 +52,7 @@ func shallowCopies(states []*Kafka) []*Kafka {
 
 // lookBack tries to explain the last response by earlier background events. It returns true if it
 // succeeds, and also if there are too many states to decide.
-func (j *Judge) lookBack(x *Exchange) bool {
+func (j *Checker) lookBack(x *Exchange) bool {
 	names := j.relatedGroups(x)
 	if j.lookBackInEach(names, x) {
 		return true
@@ -66,7 +66,7 @@ func (j *Judge) lookBack(x *Exchange) bool {
 
 // lookBackInEach looks back for each named group in turn, checking only that group's part of the
 // response.
-func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
+func (j *Checker) lookBackInEach(names []string, x *Exchange) bool {
 	var groups []string
 	for _, name := range names {
 		part := x
@@ -85,9 +85,9 @@ func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
 }
 
 // resume checks x's response again, against the states before the last moment, which a replay may
-// have replaced. The states consistent with the response become the judge's states. resume returns
+// have replaced. The states consistent with the response become the checker's states. resume returns
 // true if there is such a state, and also if there are too many states to decide.
-func (j *Judge) resume(x *Exchange) bool {
+func (j *Checker) resume(x *Exchange) bool {
 	states := eachExplained(shallowCopies(j.past[len(j.past)-1].states), x)
 	if len(states) > 0 {
 		j.states = states
@@ -96,7 +96,7 @@ func (j *Judge) resume(x *Exchange) bool {
 }
 
 // relatedTransactions returns the transactional IDs that a response may depend on.
-func (j *Judge) relatedTransactions(x *Exchange) []string {
+func (j *Checker) relatedTransactions(x *Exchange) []string {
 	var ids []string
 	for _, p := range j.past {
 		for _, k := range p.states {
@@ -120,7 +120,7 @@ func isAffected(states []*Kafka, request kmsg.Request, name string) bool {
 }
 
 // relatedGroups returns the groups that a response depends on, including those of past states.
-func (j *Judge) relatedGroups(x *Exchange) []string {
+func (j *Checker) relatedGroups(x *Exchange) []string {
 	var names []string
 	for _, p := range j.past {
 		for _, k := range p.states {
@@ -137,7 +137,7 @@ func (j *Judge) relatedGroups(x *Exchange) []string {
 // lookBackAt replays increasingly long suffixes of the history, trying background events in the
 // given groups, until some states are consistent with the last response. part is x, possibly
 // restricted to one group. On success, the replayed history replaces the original.
-func (j *Judge) lookBackAt(groups []string, x, part *Exchange) bool {
+func (j *Checker) lookBackAt(groups []string, x, part *Exchange) bool {
 	last := len(j.past) - 1
 	for back := 2; ; back *= 2 {
 		from := max(last+1-back, 0)
@@ -171,9 +171,9 @@ func explaining(states []*Kafka, x, part *Exchange) (all []*Kafka) {
 				k.Late[at] = part
 			}
 		}
-		for at := range k.Told {
-			if k.Told[at].To == x {
-				k.Told[at].To = part
+		for at := range k.Delivered {
+			if k.Delivered[at].To == x {
+				k.Delivered[at].To = part
 			}
 		}
 		if len(eachExplained([]*Kafka{k}, part)) > 0 {
@@ -185,10 +185,10 @@ func explaining(states []*Kafka, x, part *Exchange) (all []*Kafka) {
 
 // replay advances states through moments[0], trying every background event in its groups. It
 // returns no states if none is consistent with the moment.
-func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
+func (j *Checker) replay(states []*Kafka, moments []past) []*Kafka {
 	m, groups := moments[0].moment, moments[0].groups
 	switch m.kind {
-	case answered:
+	case responded:
 		if !slices.ContainsFunc(groups,
 			func(g string) bool { return isAffected(states, m.x.Request, g) }) {
 			next := eachExplained(shallowCopies(states), m.x)
@@ -211,19 +211,19 @@ func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
 		j.lost = j.lost || s.overLimit()
 		return s.consistent.all
 	case settled:
-		states = interleaveLate(withMarkersFirst(states), groups, nextAnswered(moments))
+		states = interleaveLate(withMarkersFirst(states), groups, nextResponded(moments))
 	case restarted:
-		states = withBackgroundEvents(states, groups, nextAnswered(moments))
+		states = withBackgroundEvents(states, groups, nextResponded(moments))
 	}
-	other := &Judge{states: states}
+	other := &Checker{states: states}
 	_ = other.apply(m)
 	return other.states
 }
 
-// nextAnswered returns the first exchange in moments that has a response. Its timestamps serve as
+// nextResponded returns the first exchange in moments that has a response. Its timestamps serve as
 // an upper bound on the time of the moments before it.
-func nextAnswered(moments []past) *Exchange {
-	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })].x
+func nextResponded(moments []past) *Exchange {
+	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == responded })].x
 }
 
 // interleaveLate adds the states that can be reached, before the exchange next, by interleaving

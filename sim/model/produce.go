@@ -123,7 +123,7 @@ func (a *appending) do(records []byte) {
 	duplicate, code := a.checkProducer(b)
 	// The broker may have expired the producer's state. Assume so if the result would otherwise differ
 	// from the observed one. For an unanswered request, assume so if the batch would otherwise not be
-	// written, since the judge separately tries the state in which nothing was written.
+	// written, since the checker separately tries the state in which nothing was written.
 	tryExpiry := !a.x.Silent && (code != kafka.None || duplicate != nil)
 	if a.responded {
 		tryExpiry = !a.matchesObserved(duplicate, code)

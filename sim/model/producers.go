@@ -21,9 +21,9 @@ type Producer struct {
 	// Open is set while the producer has an open transaction in this log, which starts at First.
 	Open  bool
 	First kafka.Offset
-	// Forgotten is set once the producer has expired. A restarted broker rebuilds producer state from
+	// Expired is set once the producer has expired. A restarted broker rebuilds producer state from
 	// the log, which may bring the producer back.
-	Forgotten bool
+	Expired bool
 }
 
 // constant implements sharable.
@@ -43,7 +43,7 @@ func (l *Log) putProducer(p Producer) {
 // producer returns a producer's state, or nil if it is unknown or expired.
 func (l *Log) producer(id kafka.ProducerID) *Producer {
 	for _, p := range l.Producers {
-		if p.ID == id && !p.Forgotten {
+		if p.ID == id && !p.Expired {
 			return p
 		}
 	}
@@ -144,7 +144,7 @@ func (k *Kafka) expireToFit(l *Log, id kafka.ProducerID, now kafka.Timestamp,
 		}
 		if int64(now)-k.earliestUse(all[i]) >= k.Setting("producer.id.expiration.ms") {
 			forgotten := *p
-			if forgotten.Forgotten = i == last; i < last {
+			if forgotten.Expired = i == last; i < last {
 				forgotten.Newest = p.Newest[min(i+1, len(p.Newest)):]
 			}
 			if l.putProducer(forgotten); fits() {

@@ -39,12 +39,12 @@ func (k *Kafka) newLeaders(again bool) {
 func (k *Kafka) restarted(from, until kafka.Instant) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
-			if p.Log.StartAtRestart = 0; p.Log.StartTold < p.Log.Start {
+			if p.Log.StartAtRestart = 0; p.Log.StartReported < p.Log.Start {
 				p.Log.StartAtRestart = p.Log.Start
 			}
 			for _, producer := range p.Log.Producers {
 				known := *producer
-				known.Forgotten = false
+				known.Expired = false
 				p.Log.putProducer(known)
 			}
 		}

@@ -25,14 +25,14 @@ func TestMemberMayExpireBeforeRestart(t *testing.T) {
 		{"too soon to expire", 0, 3, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			j := NewJudge("own-", Broker{ID: 1})
+			j := NewChecker("own-", Broker{ID: 1})
 			began := groupScenario()[:3] // join, sync, commit
 			j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
 			now := kafka.Instant(0)
 			for _, x := range began {
 				x.Called, x.Returned = now, after(now, 3_000)
 				now = x.Returned
-				if err := j.Answered(x); err != nil {
+				if err := j.OnResponse(x); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -42,7 +42,7 @@ func TestMemberMayExpireBeforeRestart(t *testing.T) {
 			}
 			again := joinsAgain(c.generation)
 			again.Called, again.Returned = now, after(now, 3_000)
-			if err := j.Answered(again); (err == nil) != c.legal {
+			if err := j.OnResponse(again); (err == nil) != c.legal {
 				t.Errorf("generation %d: %v", c.generation, err)
 			}
 		})

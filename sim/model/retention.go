@@ -133,10 +133,10 @@ func (l *Log) learnStart(seen kafka.Offset) kafka.Offset {
 // if that is possible. It may lag behind Start: retention hides records from readers at once, but
 // responses report the new offset only when the deletion is durable.
 func (l *Log) reportedStart(seen kafka.Offset) kafka.Offset {
-	if l.learnStart(seen); seen < l.StartTold || seen > l.Start {
+	if l.learnStart(seen); seen < l.StartReported || seen > l.Start {
 		return l.Start
 	}
-	l.StartTold = seen
+	l.StartReported = seen
 	return seen
 }
 
@@ -151,10 +151,10 @@ func (k *Kafka) revertedStartStates(x *Exchange) (all []*Kafka) {
 	}
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
-			if p.Log.StartTold < p.Log.Start && p.Log.Start == p.Log.StartAtRestart {
+			if p.Log.StartReported < p.Log.Start && p.Log.Start == p.Log.StartAtRestart {
 				next := copyOf(k)
 				l := &next.Topics[i].Partitions[j].Log
-				l.Start, l.StartAtRestart = l.StartTold, 0
+				l.Start, l.StartAtRestart = l.StartReported, 0
 				all = append(all, next)
 			}
 		}

@@ -18,7 +18,7 @@ type search struct {
 	// which the response is correct.
 	reached, consistent stateSet
 	// mismatch describes the mismatch in the first state tried. fallback is that state after the
-	// correct response; the judge continues from it if no state is consistent.
+	// correct response; the checker continues from it if no state is consistent.
 	mismatch string
 	fallback *Kafka
 	// expanded is the number of reached states that tryBackgroundEvent has expanded.
@@ -125,11 +125,11 @@ func (s *search) overLimit() bool { return len(s.reached.all) > s.limit() }
 // s.reached if it has not responded to s.x yet. A state with a mismatch is dropped.
 func (s *search) classify(k *Kafka) {
 	found := false
-	for _, sentResponse := range k.Told {
+	for _, sentResponse := range k.Delivered {
 		if sentResponse.Wrong != "" {
 			if sentResponse.To == s.x && s.mismatch == "" {
 				s.mismatch, s.fallback = sentResponse.Wrong, k
-				k.Told = slices.DeleteFunc(k.Told, func(t Told) bool { return t.Wrong != "" })
+				k.Delivered = slices.DeleteFunc(k.Delivered, func(t Delivered) bool { return t.Wrong != "" })
 			}
 			return
 		}
@@ -138,7 +138,7 @@ func (s *search) classify(k *Kafka) {
 		}
 	}
 	if found {
-		k.Told = slices.DeleteFunc(k.Told, func(t Told) bool { return t.To == s.x })
+		k.Delivered = slices.DeleteFunc(k.Delivered, func(t Delivered) bool { return t.To == s.x })
 		s.consistent.add(k)
 		return
 	}
@@ -159,8 +159,8 @@ func (s *search) tryBackgroundEvent() {
 	s.from(next.all)
 }
 
-// Told records that the broker responded to a request.
-type Told struct {
+// Delivered records that the broker responded to a request.
+type Delivered struct {
 	To *Exchange
 	// Wrong describes how the observed response differs from the expected one.
 	Wrong string
@@ -168,24 +168,24 @@ type Told struct {
 	GaveUp bool
 }
 
-// deferredResponse is Answer's result for a request that waits for other requests, such as
+// deferredResponse is Respond's result for a request that waits for other requests, such as
 // JoinGroup. The response is sent when those requests arrive.
 type deferredResponse struct{ kmsg.Response }
 
 // do applies a request and responds to it, unless it waits.
 func (k *Kafka) do(x *Exchange) {
-	expected := k.Answer(x)
+	expected := k.Respond(x)
 	if _, waits := expected.(deferredResponse); !waits {
 		k.respond(x, expected)
 	}
 }
 
-// respond compares the expected response with the observed one and appends the outcome to Told. Any
+// respond compares the expected response with the observed one and appends the outcome to Delivered. Any
 // response is accepted for an API that is not modelled.
 func (k *Kafka) respond(x *Exchange, expected kmsg.Response) {
 	switch {
 	case x.Silent, x.Seen != nil && expected == nil:
-		k.Told = append(k.Told, Told{To: x})
+		k.Delivered = append(k.Delivered, Delivered{To: x})
 	case x.Seen != nil:
 		seen := x.Seen
 		if k.Broker.Apache {
@@ -196,7 +196,7 @@ func (k *Kafka) respond(x *Exchange, expected kmsg.Response) {
 		if wrong == "" {
 			wrong = k.Broken
 		}
-		k.Told = append(k.Told, Told{To: x, Wrong: wrong, GaveUp: k.GaveUp})
+		k.Delivered = append(k.Delivered, Delivered{To: x, Wrong: wrong, GaveUp: k.GaveUp})
 	}
 	k.Broken, k.GaveUp = "", false
 }

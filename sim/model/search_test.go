@@ -120,16 +120,16 @@ func TestLostProduceMayBePartlyApplied(t *testing.T) {
 		{"one twice", [2]int64{2, 0}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			j := NewJudge("own-", Broker{ID: 1})
+			j := NewChecker("own-", Broker{ID: 1})
 			j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}, {Number: 1}}}}
-			if err := j.Unanswered(&Exchange{Request: q}); err != nil {
+			if err := j.OnNoResponse(&Exchange{Request: q}); err != nil {
 				t.Fatal(err)
 			}
 			if err := j.Restarted(0, 1); err != nil {
 				t.Fatal(err)
 			}
 			for i, end := range c.ends {
-				err := j.Answered(latestOffset(int32(i), end))
+				err := j.OnResponse(latestOffset(int32(i), end))
 				if wrong := err != nil; wrong == c.legal {
 					t.Fatalf("partition %d ends at %d: %v", i, end, err)
 				} else if wrong {

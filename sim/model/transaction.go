@@ -212,7 +212,7 @@ func ended(commit bool) TransactionState {
 // stillCompleting reports whether a request fails with CONCURRENT_TRANSACTIONS because the last
 // transaction is still completing. Any other observed result proves that the transaction has
 // completed, so the model completes it. An unanswered request is assumed to fail with that error,
-// because the judge also tries applying it after the transaction has completed.
+// because the checker also tries applying it after the transaction has completed.
 func (k *Kafka) stillCompleting(t *Transaction, responded bool, seen kafka.ErrorCode) bool {
 	if !t.prepared() {
 		return false

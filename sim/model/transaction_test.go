@@ -116,17 +116,17 @@ func TestTransactionTimeout(t *testing.T) {
 // A commit whose response is lost may or may not have been applied.
 func TestLostEndTxnMayBeApplied(t *testing.T) {
 	for _, next := range []*Exchange{finishTxn(0, true, kafka.None, 1), listEnd(0), listEnd(1)} {
-		j := NewJudge("own-", Broker{ID: 1})
+		j := NewChecker("own-", Broker{ID: 1})
 		j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
 		for _, x := range []*Exchange{initTxn(0), addToTxn(0)} {
-			if err := j.Answered(x); err != nil {
+			if err := j.OnResponse(x); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if err := j.Unanswered(finishTxn(0, true, kafka.None, 1)); err != nil {
+		if err := j.OnNoResponse(finishTxn(0, true, kafka.None, 1)); err != nil {
 			t.Fatal(err)
 		}
-		if err := j.Answered(next); err != nil {
+		if err := j.OnResponse(next); err != nil {
 			t.Error(err)
 		}
 	}
@@ -141,16 +141,16 @@ func TestTransactionOutcomeMayBeRevealedLater(t *testing.T) {
 			scenario = append(scenario, listEnd(0))
 		}
 		scenario = append(scenario, listEnd(1), finishTxn(0, true, kafka.ErrInvalidTxnState, 0))
-		j := NewJudge("own-", Broker{ID: 1})
+		j := NewChecker("own-", Broker{ID: 1})
 		j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
 		var err error
 		for i, x := range scenario {
 			x.Called, x.Returned = after(0, int32(i)*3_000), after(0, int32(i+1)*3_000)
 			if i == 2 {
-				err = errors.Join(err, j.Unanswered(x))
+				err = errors.Join(err, j.OnNoResponse(x))
 				continue
 			}
-			err = errors.Join(err, j.Answered(x))
+			err = errors.Join(err, j.OnResponse(x))
 		}
 		if (err == nil) != legal {
 			t.Errorf("after %d questions: %v", waits, err)
@@ -179,11 +179,11 @@ func TestLostBatchMayFollowMarker(t *testing.T) {
 			Partitions: []kmsg.FetchRequestTopicPartition{from}}}
 		response.Topics = []kmsg.FetchResponseTopic{{Topic: "own-topic", Partitions: []fetched{got}}}
 
-		j := NewJudge("own-", Broker{ID: 1})
+		j := NewChecker("own-", Broker{ID: 1})
 		j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
-		err := errors.Join(j.Answered(initTxn(0)), j.Answered(addToTxn(0)),
-			j.Answered(finishTxn(0, true, kafka.None, 1)), j.Unanswered(&Exchange{Request: produce}),
-			j.Settled(), j.Answered(newExchange(fetch, response)))
+		err := errors.Join(j.OnResponse(initTxn(0)), j.OnResponse(addToTxn(0)),
+			j.OnResponse(finishTxn(0, true, kafka.None, 1)), j.OnNoResponse(&Exchange{Request: produce}),
+			j.Settled(), j.OnResponse(newExchange(fetch, response)))
 		if (err == nil) != legal || j.Lost() {
 			t.Errorf("at offset %d: %v", offset, err)
 		}

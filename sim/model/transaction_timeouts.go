@@ -202,11 +202,11 @@ func (k *Kafka) partlyAppliedStates(x *Exchange) (all []*Kafka) {
 	if len(ids) == 0 || !slices.Contains(k.Late, x) {
 		return nil
 	}
-	unanswered := *x
-	unanswered.Seen = nil
-	parts := []*Exchange{&unanswered}
+	inDoubt := *x
+	inDoubt.Seen = nil
+	parts := []*Exchange{&inDoubt}
 	if q, produces := x.Request.(*kmsg.ProduceRequest); produces {
-		parts = partsOfProduce(&unanswered, q)
+		parts = partsOfProduce(&inDoubt, q)
 	}
 	for _, part := range parts {
 		entered := k.withOnlyPartitionsAdded(part)

@@ -11,14 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// oneTopic returns a judge that knows one single-partition topic and has checked the given
+// oneTopic returns a checker that knows one single-partition topic and has checked the given
 // exchanges.
-func oneTopic(t *testing.T, scenario ...*Exchange) *Judge {
+func oneTopic(t *testing.T, scenario ...*Exchange) *Checker {
 	t.Helper()
-	j := NewJudge("own-", Broker{ID: 1})
+	j := NewChecker("own-", Broker{ID: 1})
 	j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
 	for _, x := range scenario {
-		if err := j.Answered(x); err != nil {
+		if err := j.OnResponse(x); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,7 +56,7 @@ func TestClockJumpMayAbortTransaction(t *testing.T) {
 	for _, by := range []kafka.Timestamp{transactionMillis - 1, transactionMillis} {
 		j := oneTopic(t, initTxn(0), addToTxn(0))
 		err := errors.Join(j.ClockJumped(0, by),
-			j.Answered(finishTxn(0, true, kafka.ErrInvalidTxnState, 0)))
+			j.OnResponse(finishTxn(0, true, kafka.ErrInvalidTxnState, 0)))
 		if (err == nil) != (by == transactionMillis) {
 			t.Errorf("after a jump by %d ms: %v", by, err)
 		}
@@ -68,7 +68,7 @@ func TestEachRestartMayRepeatMarker(t *testing.T) {
 	for processes := 1; processes <= 2; processes++ {
 		for markers := 1; markers <= 4; markers++ {
 			j := oneTopic(t, initTxn(0), addToTxn(0), finishTxn(0, true, kafka.None, 1))
-			err := errors.Join(j.Restarted(0, processes), j.Answered(listEnd(int64(markers))))
+			err := errors.Join(j.Restarted(0, processes), j.OnResponse(listEnd(int64(markers))))
 			if (err == nil) != (markers <= 1+processes) {
 				t.Errorf("%d markers after %d processes: %v", markers, processes, err)
 			}
@@ -96,7 +96,7 @@ func TestEpochMayEndUnobserved(t *testing.T) {
 			j := oneTopic(t, produceAt(0), produceAt(1), produceAt(2))
 			err := j.Restarted(0, 1)
 			for _, x := range c.then {
-				err = errors.Join(err, j.Answered(x))
+				err = errors.Join(err, j.OnResponse(x))
 			}
 			if (err == nil) != c.legal || j.Lost() {
 				t.Errorf("the model says: %v", err)

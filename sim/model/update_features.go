@@ -41,7 +41,7 @@ const (
 	unsafeDowngrade = 3
 )
 
-// updateFeatures validates feature updates, which succeed or fail together. Package ask never
+// updateFeatures validates feature updates, which succeed or fail together. Package generate never
 // raises a level. Downgrades are rejected, because Kafka could not read the
 // existing metadata.
 func (k *Kafka) updateFeatures(q *kmsg.UpdateFeaturesRequest) kmsg.Response {

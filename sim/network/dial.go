@@ -23,7 +23,7 @@ type dial struct {
 	stack   *Stack
 	to      env.Address
 	options env.Options
-	door    env.Door
+	handler env.ConnHandler
 	retry   time.Duration
 	// refused is set if the fault plan refuses the connection even though the port is listening.
 	refused   bool
@@ -38,13 +38,13 @@ type dial struct {
 }
 
 // Dial opens a connection.
-func (s *Stack) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
+func (s *Stack) Dial(t *task.Task, to env.Address, o env.Options, handler env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
 	if deadline <= t.Now() && !s.lane.Gone() {
 		return nil, env.ErrTimedOut
 	}
 	n := s.host.network
-	d := &dial{stack: s, to: to, options: o, door: door, retry: firstRetry}
+	d := &dial{stack: s, to: to, options: o, handler: handler, retry: firstRetry}
 	if !s.lane.Gone() {
 		d.draw(n)
 		n.scheduler.After(d.latency(), schedule.Dialled, d, s.lane, 0, 0)
@@ -135,7 +135,7 @@ func (d *dial) Act(*schedule.Event) {
 	}
 	var server *endpoint
 	d.conn, server = n.newPair(s, l, d.to, loopback)
-	d.conn.options, d.conn.door = d.options, d.door
+	d.conn.options, d.conn.handler = d.options, d.handler
 	d.conn.boundWindow()
 	server.boundWindow()
 	if host.isFull(server) {

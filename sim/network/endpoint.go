@@ -16,9 +16,9 @@ type state uint8
 
 const (
 	open state = iota
-	// ending: the connection is closed, but Door.Closed has not been called yet.
+	// ending: the connection is closed, but ConnHandler.Closed has not been called yet.
 	ending
-	// ended: Door.Closed has been called, or there is no program to notify.
+	// ended: ConnHandler.Closed has been called, or there is no program to notify.
 	ended
 )
 
@@ -29,7 +29,7 @@ type endpoint struct {
 	peer     *endpoint
 	number   uint64
 	place    int // index in host.endpoints
-	door     env.Door
+	handler  env.ConnHandler
 	listener *listener
 	options  env.Options
 	local    env.Address
@@ -40,7 +40,7 @@ type endpoint struct {
 	// hidden is set on the dialling endpoint until Dial returns it. The program gets no callbacks
 	// before then.
 	hidden bool
-	// announced is set once the listener's Door.Opened has been called.
+	// announced is set once the listener's ConnHandler.Opened has been called.
 	announced bool
 	// broken is set once no more data can flow in either direction.
 	broken bool
@@ -105,7 +105,7 @@ func (n *Network) newPair(from *Stack, to *listener, toAddress env.Address, loop
 	if host, _, _ := split(to.address); isAny(host) {
 		server.local = toAddress
 	}
-	server.listener, server.options, server.door = to, to.options, to.door
+	server.listener, server.options, server.handler = to, to.options, to.handler
 	server.limited = to.options.InitialFrameBytesMax > 0
 	client.peer, server.peer = server, client
 	client.out.to, server.out.to = server, client
@@ -278,7 +278,7 @@ func (e *endpoint) sendEnd(how mark) {
 	}
 }
 
-// end discards unsent and unread data, and schedules Door.Closed.
+// end discards unsent and unread data, and schedules ConnHandler.Closed.
 func (e *endpoint) end(cause error) {
 	if e.state >= ending {
 		return
@@ -351,7 +351,7 @@ func (e *endpoint) Deliver() {
 	}
 	if e.listener != nil && !e.announced {
 		e.announced = true
-		e.door.Opened(e)
+		e.handler.Opened(e)
 	}
 	for e.state == open && e.canReceive() && e.takeFrame() {
 	}
@@ -369,7 +369,7 @@ func (e *endpoint) notifySender() {
 	}
 }
 
-// close unregisters the endpoint and calls Door.Closed.
+// close unregisters the endpoint and calls ConnHandler.Closed.
 func (e *endpoint) close() {
 	assert.That(e.state == ending, "an endpoint is notified of its closure once")
 	e.state = ended
@@ -377,7 +377,7 @@ func (e *endpoint) close() {
 	if n := e.network(); n.trimmed {
 		n.closed = append(n.closed, e)
 	}
-	e.door.Closed(e, e.cause)
+	e.handler.Closed(e, e.cause)
 }
 
 // unlist removes the endpoint from its host and from its listener's count.
@@ -417,5 +417,5 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 	e.drop()
 	e.unlist()
 	e.state, e.broken = ended, true
-	e.forgetProgram()
+	e.dropProgram()
 }

@@ -77,7 +77,7 @@ type partial struct {
 	filled int
 	// lender is the door (the program's connection callbacks) that supplied the frame's buffer, or nil
 	// if the buffer comes from the pool.
-	lender env.StreamingDoor
+	lender env.StreamingConnHandler
 }
 
 func (p *partial) drop() {
@@ -127,7 +127,7 @@ func (e *endpoint) takeFrame() bool {
 	if tap := e.stack.Tap; tap != nil && e.listener != nil {
 		tap.Received(e, payload)
 	}
-	e.door.Received(e, whole)
+	e.handler.Received(e, whole)
 	return true
 }
 
@@ -159,10 +159,10 @@ func (e *endpoint) admit(length int) bool {
 	if e.limited && !e.evictLimited(int64(length)) {
 		return false
 	}
-	if door, ok := e.door.(env.StreamingDoor); ok && e.options.BufferedBytesMax == 0 {
-		if buffer := door.FrameBuffer(length); buffer != nil {
+	if handler, ok := e.handler.(env.StreamingConnHandler); ok && e.options.BufferedBytesMax == 0 {
+		if buffer := handler.FrameBuffer(length); buffer != nil {
 			fillWithPoison(buffer)
-			e.frame.frame, e.frame.lender = env.NewFrame(buffer, nil), door
+			e.frame.frame, e.frame.lender = env.NewFrame(buffer, nil), handler
 			return true
 		}
 	}

@@ -59,7 +59,7 @@ type listener struct {
 	group   *group
 	address env.Address
 	options env.Options
-	door    env.Door
+	handler env.ConnHandler
 	closed  bool
 }
 
@@ -115,7 +115,7 @@ func isLoopback(host string) bool {
 func isAny(host string) bool { return host == "" || host == "0.0.0.0" || host == "[::]" }
 
 // Listen accepts connections at a port of this host.
-func (s *Stack) Listen(at env.Address, o env.Options, door env.Door) (env.Listener, error) {
+func (s *Stack) Listen(at env.Address, o env.Options, handler env.ConnHandler) (env.Listener, error) {
 	name, port, err := split(at)
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (s *Stack) Listen(at env.Address, o env.Options, door env.Door) (env.Listen
 		}
 	}
 	g.loopback = isLoopback(name)
-	l := &listener{stack: s, group: g, address: join(name, port), options: o, door: door}
+	l := &listener{stack: s, group: g, address: join(name, port), options: o, handler: handler}
 	if !s.lane.Gone() {
 		g.listeners = append(g.listeners, l)
 	}

@@ -52,9 +52,9 @@ func New(s *schedule.Scheduler, plan *fault.Plan, c Config, noise chance.Stream)
 
 // link is one direction between two hosts.
 type link struct {
-	cuts  int
-	slow  int // latency multiplier, or 0 for none
-	noise chance.Stream
+	partitions int
+	slow       int // latency multiplier, or 0 for none
+	noise      chance.Stream
 	// added is a constant delay that is added to the random latency.
 	added time.Duration
 	// bandwidth is in bytes per second, 0 for no limit.
@@ -77,7 +77,7 @@ func (n *Network) link(from, to *Host) *link {
 }
 
 // latencyMax caps the latency, which a spike on a slow link could make very long. Longer outages
-// are better modelled by Cut.
+// are better modelled by PartitionLink.
 const latencyMax = 10 * time.Second
 
 // latency returns a random delay from one host to another.
@@ -108,25 +108,25 @@ func (n *Network) latency(from, to *Host) time.Duration {
 	return d
 }
 
-// Cut blocks the traffic from one node to another until a matching Mend. Cuts nest. It returns
+// PartitionLink blocks the traffic from one node to another until a matching RepairLink. Cuts nest. It returns
 // false unless from and to are distinct nodes.
-func (n *Network) Cut(from, to int) bool {
+func (n *Network) PartitionLink(from, to int) bool {
 	if from == to || from >= len(n.hosts) || to >= len(n.hosts) {
 		return false
 	}
-	n.link(n.hosts[from], n.hosts[to]).cuts++
-	n.hosts[from].disturbUntil(n.hosts[to], disturbance.Cut, from, kafka.Never)
+	n.link(n.hosts[from], n.hosts[to]).partitions++
+	n.hosts[from].disturbUntil(n.hosts[to], disturbance.NetworkPartition, from, kafka.Never)
 	return true
 }
 
-// Mend undoes a Cut. Held data arrives after a retransmission delay.
-func (n *Network) Mend(from, to int) {
+// RepairLink undoes a PartitionLink. Held data arrives after a retransmission delay.
+func (n *Network) RepairLink(from, to int) {
 	l := n.link(n.hosts[from], n.hosts[to])
-	l.cuts = max(0, l.cuts-1)
-	if l.cuts > 0 {
+	l.partitions = max(0, l.partitions-1)
+	if l.partitions > 0 {
 		return
 	}
-	n.hosts[from].disturbUntil(n.hosts[to], disturbance.Cut, from, 0)
+	n.hosts[from].disturbUntil(n.hosts[to], disturbance.NetworkPartition, from, 0)
 	n.release(n.hosts[from], n.hosts[to])
 	n.release(n.hosts[to], n.hosts[from])
 }
@@ -201,7 +201,7 @@ func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
 	return true
 }
 
-// Heal undoes every Cut, Delay, Slow, AddLatency, LimitBandwidth and PointName.
+// Heal undoes every PartitionLink, Delay, Slow, AddLatency, LimitBandwidth and PointName.
 func (n *Network) Heal() {
 	for _, h := range n.hosts {
 		for _, e := range h.endpoints {
@@ -213,9 +213,9 @@ func (n *Network) Heal() {
 			l := n.link(from, to)
 			from.disturbUntil(to, disturbance.StaleDNS, from.node, 0)
 			l.slow, l.added, l.bandwidth, l.resolvesTo = 0, 0, 0, nil
-			if l.cuts > 0 {
-				l.cuts = 1
-				n.Mend(from.node, to.node)
+			if l.partitions > 0 {
+				l.partitions = 1
+				n.RepairLink(from.node, to.node)
 			}
 		}
 	}
@@ -223,7 +223,7 @@ func (n *Network) Heal() {
 
 // blocked reports whether traffic between the hosts is blocked in this direction.
 func (n *Network) blocked(from, to *Host) bool {
-	return from != to && (n.link(from, to).cuts > 0 || !to.up)
+	return from != to && (n.link(from, to).partitions > 0 || !to.up)
 }
 
 // bufferPool reuses buffers in power-of-two size classes.

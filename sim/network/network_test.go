@@ -23,21 +23,21 @@ type fixture struct {
 	world          *sim.World
 	server, client *sim.Node
 	conn           env.Conn
-	atServer       door
-	atClient       door
+	atServer       handler
+	atClient       handler
 }
 
-// door records its callbacks.
-type door struct {
+// handler records its callbacks.
+type handler struct {
 	frames []string
 	conns  []env.Conn
 	causes []error
 	echo   bool
 }
 
-func (d *door) Opened(c env.Conn) { d.conns = append(d.conns, c) }
+func (d *handler) Opened(c env.Conn) { d.conns = append(d.conns, c) }
 
-func (d *door) Received(c env.Conn, f *env.Frame) {
+func (d *handler) Received(c env.Conn, f *env.Frame) {
 	d.frames = append(d.frames, string(f.Payload))
 	if d.echo {
 		c.Send([]env.Chunk{{Bytes: framed("re:" + string(f.Payload))}})
@@ -45,7 +45,7 @@ func (d *door) Received(c env.Conn, f *env.Frame) {
 	f.Release()
 }
 
-func (d *door) Closed(_ env.Conn, cause error) { d.causes = append(d.causes, cause) }
+func (d *handler) Closed(_ env.Conn, cause error) { d.causes = append(d.causes, cause) }
 
 func framed(text string) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)
@@ -125,29 +125,29 @@ func (l *fixture) end() {
 	}
 }
 
-func TestCutHoldsDataUntilMend(t *testing.T) {
+func TestPartitionHoldsDataUntilRepair(t *testing.T) {
 	l := connected(t, 1)
-	l.world.Cut(l.server, l.client)
+	l.world.PartitionLink(l.server, l.client)
 	for i := range 3 {
 		l.send(fmt.Sprint(i))
 	}
 	l.wait(10 * time.Second)
 	l.want("during the cut", l.atServer.frames)
-	l.world.Mend(l.server, l.client)
+	l.world.RepairLink(l.server, l.client)
 	l.wait(3 * time.Second)
 	l.want("after it", l.atServer.frames, "0", "1", "2")
 	l.want("answers", l.atClient.frames, "re:0", "re:1", "re:2")
 	l.end()
 }
 
-func TestOneWayCutBlocksOneDirection(t *testing.T) {
+func TestOneWayPartitionBlocksOneDirection(t *testing.T) {
 	l := connected(t, 1)
-	l.world.CutOneWay(l.server, l.client)
+	l.world.PartitionOneWay(l.server, l.client)
 	l.send("question")
 	l.wait(10 * time.Second)
 	l.want("questions", l.atServer.frames, "question")
 	l.want("answers", l.atClient.frames)
-	l.world.MendOneWay(l.server, l.client)
+	l.world.RepairOneWay(l.server, l.client)
 	l.wait(3 * time.Second)
 	l.want("answers", l.atClient.frames, "re:question")
 	l.end()
@@ -167,15 +167,15 @@ func TestKillNotifiesThePeer(t *testing.T) {
 	l.end()
 }
 
-func TestKillDuringACutIsReportedAfterIt(t *testing.T) {
+func TestKillDuringAPartitionIsReportedAfterIt(t *testing.T) {
 	l := connected(t, 1)
-	l.world.Cut(l.server, l.client)
+	l.world.PartitionLink(l.server, l.client)
 	l.server.Kill()
 	l.wait(10 * time.Second)
 	if len(l.atClient.causes) != 0 {
 		t.Fatalf("causes during the cut: %v", l.atClient.causes)
 	}
-	l.world.Mend(l.server, l.client)
+	l.world.RepairLink(l.server, l.client)
 	l.wait(3 * time.Second)
 	if len(l.atClient.causes) != 1 {
 		t.Fatalf("causes after it: %v", l.atClient.causes)
@@ -246,9 +246,9 @@ func TestDialFaults(t *testing.T) {
 	}
 }
 
-func TestDialWaitsForACutToEnd(t *testing.T) {
+func TestDialWaitsForAPartitionToEnd(t *testing.T) {
 	l := newFixture(t, 1)
-	l.world.Cut(l.server, l.client)
+	l.world.PartitionLink(l.server, l.client)
 	if err := l.dial("server:9092", 2*time.Second); !errors.Is(err, env.ErrTimedOut) {
 		t.Fatalf("dial through a cut: %v", err)
 	}
@@ -258,7 +258,7 @@ func TestDialWaitsForACutToEnd(t *testing.T) {
 		done = err == nil
 	})
 	l.wait(2 * time.Second)
-	l.world.Mend(l.server, l.client)
+	l.world.RepairLink(l.server, l.client)
 	l.wait(10 * time.Second)
 	if !done {
 		t.Fatal("the dial was not repeated")
@@ -421,9 +421,9 @@ func TestStreamsStayInOrderUnderFaults(t *testing.T) {
 	for seed := range uint64(40) {
 		w := sim.New(sim.Config{Seed: seed, Swarm: true, Intensity: 3, Faults: fault.Set(0).With(
 			fault.NetworkSpike, fault.NetworkSplit, fault.NetworkSlowSend, fault.NetworkReset,
-			fault.NetworkCut, fault.NetworkCutOneWay, fault.NetworkSlowLink, fault.NetworkHalfOpen,
+			fault.LinkPartition, fault.LinkPartitionOneWay, fault.NetworkSlowLink, fault.NetworkHalfOpen,
 			fault.NodePause, fault.NodeShardStall)})
-		var got door
+		var got handler
 		server := w.AddNode("server", 1, func(w *env.World) {
 			if _, err := w.Network.Listen(":1", options(), &got); err != nil {
 				panic(err)
@@ -431,7 +431,7 @@ func TestStreamsStayInOrderUnderFaults(t *testing.T) {
 		})
 		w.AddClient("client", func(w *env.World) {
 			w.Loop.Spawn("client", func(t *task.Task) {
-				var own door
+				var own handler
 				c, err := w.Network.Dial(t, "server:1", options(), &own, kafka.Never)
 				for i := 0; err == nil && i < 500; i++ {
 					c.Send([]env.Chunk{{Bytes: framed(fmt.Sprint(i))}})

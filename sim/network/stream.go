@@ -240,7 +240,7 @@ func (w *window) Act(*schedule.Event) {
 	e := (*endpoint)(w)
 	e.windowUpdatePending = false
 	if e.gone() || e.network().blocked(e.peer.host, e.host) {
-		return // the link is cut; Network.Mend resends the window update
+		return // the link is cut; Network.RepairLink resends the window update
 	}
 	e.scheduleFlush()
 	e.stack.lane.Post(e.stack)

@@ -17,26 +17,26 @@ func (n *Network) Trim() {
 func (e *endpoint) detach() bool {
 	switch p := e.peer; {
 	case e.gone():
-		e.forgetProgram()
+		e.dropProgram()
 	case p.state == ended:
-		e.forgetPeer()
-		p.forgetPeer()
+		e.dropPeer()
+		p.dropPeer()
 	default:
 		return false
 	}
 	return true
 }
 
-// forgetPeer replaces an ended peer with a stand-in that has no program.
-func (e *endpoint) forgetPeer() {
+// dropPeer replaces an ended peer with a stand-in that has no program.
+func (e *endpoint) dropPeer() {
 	e.peer = &endpoint{host: e.peer.host, peer: e, number: e.peer.number, state: ended, broken: true}
 	e.out.to = e.peer
 }
 
-// forgetProgram drops the references to an ended process, which the peer may long outlive.
-func (e *endpoint) forgetProgram() {
+// dropProgram drops the references to an ended process, which the peer may long outlive.
+func (e *endpoint) dropProgram() {
 	e.stack = nil
-	e.door = nil
+	e.handler = nil
 	e.attached = nil
 	e.stuck = nil
 }

@@ -62,9 +62,9 @@ const (
 	late          = "a request that had no answer may have been done before"
 )
 
-// TestJudgeDetectsMutations mutates each field of correct responses in turn. The judge must detect
+// TestCheckerDetectsMutations mutates each field of correct responses in turn. The judge must detect
 // every mutation outside ambiguousFields.
-func TestJudgeDetectsMutations(t *testing.T) {
+func TestCheckerDetectsMutations(t *testing.T) {
 	suite.LongOnly(t)
 	altered := &frames.Altered{Tried: map[string]int{}, Missed: map[string]int{}}
 	names := slices.Concat(judgedTopics, []string{"produce", "fetch", "listoffsets", "deleterecords",

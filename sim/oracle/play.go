@@ -91,7 +91,7 @@ func PlayJudged(seed uint64, shards int, names []string, wrong func(error)) erro
 func PlayAltered(seed uint64, names []string, altered *frames.Altered) error {
 	return playJudged(seed, 1, names, func(over *frames.Transport) {
 		over.Wrong = func(error) {} // ignore mismatches; PlayJudged checks for them
-		over.Before = func(x *model.Exchange) { altered.Alter(over.Judge, x) }
+		over.Before = func(x *model.Exchange) { altered.Alter(over.Check, x) }
 	})
 }
 
@@ -104,7 +104,7 @@ func playJudged(seed uint64, shards int, names []string, prepare func(*frames.Tr
 				return err
 			}
 			over := &frames.Transport{Transport: &transport{task: t, world: w, broker: address},
-				Judge: model.NewJudge("", broker), Now: t.Now, Wall: w.Clock.Wall}
+				Check: model.NewChecker("", broker), Now: t.Now, Wall: w.Clock.Wall}
 			prepare(over)
 			for _, name := range names {
 				script, err := scripts.Load(name)

@@ -33,7 +33,7 @@ func (t *transport) Connect() (scripts.Conn, error) { return t.dial(t.broker) }
 func (t *transport) dial(address env.Address) (scripts.Conn, error) {
 	c := &conn{task: t.task}
 	limits := env.Options{FrameBytesMax: largestReply, UnsentBytesMax: largestReply}
-	dialled, err := t.world.Network.Dial(t.task, address, limits, (*door)(c),
+	dialled, err := t.world.Network.Dial(t.task, address, limits, (*connHandler)(c),
 		t.task.Now().Plus(dialTimeout))
 	if err != nil {
 		return nil, err
@@ -87,17 +87,17 @@ func (c *conn) Receive() (frame []byte, closed bool, err error) {
 // Close implements Conn.
 func (c *conn) Close() { c.conn.Close() }
 
-// door handles the network events of a conn.
-type door conn
+// connHandler handles the network events of a conn.
+type connHandler conn
 
-// Opened implements env.Door.
-func (d *door) Opened(env.Conn) {}
+// Opened implements env.ConnHandler.
+func (d *connHandler) Opened(env.Conn) {}
 
-// Received implements env.Door.
-func (d *door) Received(_ env.Conn, frame *env.Frame) {
+// Received implements env.ConnHandler.
+func (d *connHandler) Received(_ env.Conn, frame *env.Frame) {
 	d.replies.Put(reply{frame: append([]byte(nil), frame.Payload...)})
 	frame.Release()
 }
 
-// Closed implements env.Door. A reset is treated like a normal close.
-func (d *door) Closed(env.Conn, error) { d.replies.Put(reply{closed: true}) }
+// Closed implements env.ConnHandler. A reset is treated like a normal close.
+func (d *connHandler) Closed(env.Conn, error) { d.replies.Put(reply{closed: true}) }

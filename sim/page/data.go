@@ -77,7 +77,7 @@ func newData(run *Run) *data {
 	d := &data{Seed: fmt.Sprint(r.Seed), Verdict: r.Verdict(), Hash: r.Hash, Shape: run.Shape,
 		End: int64(r.Simulated), Nodes: append(story.Nodes(r.Recording), world), Failed: []int{}}
 	for i := range run.Events {
-		if e := &run.Events[i]; e.Kind == story.Question {
+		if e := &run.Events[i]; e.Kind == story.Request {
 			d.Brokers = max(d.Brokers, 1+slices.Index(d.Nodes, e.To))
 		}
 	}

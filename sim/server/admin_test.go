@@ -147,7 +147,7 @@ func TestTwoOfThreeServeAfterATotalOutage(t *testing.T) {
 		survivors := []*server.Node{s.nodes[(lost+1)%3], s.nodes[(lost+2)%3]}
 		s.kill(s.nodes[lost], 0)
 		for _, n := range survivors {
-			s.world.Cut(n.Node, s.nodes[lost].Node) // so that dials time out instead of being refused
+			s.world.PartitionLink(n.Node, s.nodes[lost].Node) // so that dials time out instead of being refused
 			n.PowerLoss()
 		}
 		s.world.RunFor(20 * time.Second)

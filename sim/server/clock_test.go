@@ -313,7 +313,7 @@ func TestClockIsCheckedBeforeUnfencing(t *testing.T) {
 	silent := s.nodes[int(n.ID)%3]
 	s.kill(n, 0)
 	s.world.RunFor(15 * time.Second)
-	s.world.Cut(n.Node, silent.Node)
+	s.world.PartitionLink(n.Node, silent.Node)
 	n.MissetClock(year) // the leader's response alone cannot end the poll
 	n.Start()
 	isFenced := func() bool { return !leader.ShardMetadata(0).Broker(n.ID).Active() }

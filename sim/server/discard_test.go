@@ -71,7 +71,7 @@ func loseLeaderWhileUnmounted(t *testing.T) (s *replicaSet, mount func(*server.N
 	s.steps(s.second.Start, s.third.Start)
 	s.expect(s.first, 3)
 	for _, n := range []*server.Node{s.second, s.third} {
-		s.world.Cut(s.first.Node, n.Node)
+		s.world.PartitionLink(s.first.Node, n.Node)
 		n.Kill()
 		at := slices.IndexFunc(n.LogDirs,
 			func(d sim.LogDir) bool { return d.Disk.Names("orders-0") != nil })

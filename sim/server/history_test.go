@@ -45,9 +45,9 @@ type untaggedNetwork struct{ env.Network }
 
 type untaggedConn struct{ env.Conn }
 
-func (n untaggedNetwork) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
+func (n untaggedNetwork) Dial(t *task.Task, to env.Address, o env.Options, handler env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
-	conn, err := n.Network.Dial(t, to, o, door, deadline)
+	conn, err := n.Network.Dial(t, to, o, handler, deadline)
 	return untaggedConn{conn}, err
 }
 
@@ -207,14 +207,14 @@ func TestRunningBrokerRejectsCoincidingHistory(t *testing.T) {
 	eachHistoryCase(t, func(t *testing.T, c historyCase) {
 		m := c.start(t, nodeIDs(1), 1, 2)
 		m.createTopic("orders", 2)
-		m.world.Cut(m.node[1].Node, m.node[2].Node)
+		m.world.PartitionLink(m.node[1].Node, m.node[2].Node)
 		remount := m.unmount(1)
 		m.start(1)
 		m.agree(1, 1)
 		for i := range 6 {
 			m.createTopic(fmt.Sprint("other-", i), 1)
 		}
-		m.world.Mend(m.node[1].Node, m.node[2].Node)
+		m.world.RepairLink(m.node[1].Node, m.node[2].Node)
 		m.stopsUnchanged(2)
 		remount()
 		m.start(1, 2)
@@ -289,7 +289,7 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 		return first == nil
 	})
 	for _, n := range m.node {
-		m.world.Cut(first.Node, n.Node)
+		m.world.PartitionLink(first.Node, n.Node)
 	}
 	m.world.RunFor(5 * time.Second)
 	if q := first.Quorum(); q.Log.FlushedEndOffset() == 0 || q.HighWatermark() > 0 {
@@ -297,7 +297,7 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 	}
 	first.Kill()
 	for _, n := range m.node {
-		m.world.Mend(first.Node, n.Node)
+		m.world.RepairLink(first.Node, n.Node)
 	}
 	if m.agree(3, 1, 2, 3); first.LastWord() != nil {
 		t.Error(first.LastWord())

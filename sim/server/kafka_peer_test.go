@@ -26,9 +26,9 @@ type kafkaConn struct {
 	t *testing.T
 }
 
-func (n kafkaNetwork) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
+func (n kafkaNetwork) Dial(t *task.Task, to env.Address, o env.Options, handler env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
-	conn, err := n.Network.Dial(t, to, o, door, deadline)
+	conn, err := n.Network.Dial(t, to, o, handler, deadline)
 	return kafkaConn{conn, n.t}, err
 }
 

@@ -127,7 +127,7 @@ func TestBackpressureKeepsFollowersInTheISR(t *testing.T) {
 // from the ISR.
 func TestStuckFollowerLeavesTheISROnTime(t *testing.T) {
 	l := newLinkTest(t)
-	l.world.Cut(l.head.Node, l.follower.Node)
+	l.world.PartitionLink(l.head.Node, l.follower.Node)
 	l.flood(1, 64)
 	if l.world.RunFor(7 * time.Second); l.replica().Log.LogEndOffset() != 64 {
 		t.Errorf("acks=1 is still held at offset %d", l.replica().Log.LogEndOffset())

@@ -117,7 +117,7 @@ func Add(world *sim.World, c Config) (*Node, error) {
 		shard := n.CrashImages.Boot(n.Node, w, broker.Config{Static: n.Static, Journal: c.Journal,
 			Lost: n.Lost, SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
 			SigningKeys: c.Security.SigningKeys, Kerberos: c.Security.Kerberos, ClusterID: n.ClusterID,
-			Tell: func(notice error) {
+			Notify: func(notice error) {
 				if len(n.notices) == noticesMax {
 					n.notices = slices.Delete(n.notices, noticesMax/2, noticesMax/2+1)
 				}
@@ -264,13 +264,13 @@ func (n *Node) Quorum() *quorum.Quorum {
 // a process may still be running while it shuts down its roles one by one.
 func (n *Node) WasStopped(process int) bool { return n.stopped == process }
 
-// Tells reports whether an operator message of the current process contains text.
-func (n *Node) Tells(text string) bool {
+// HasNotice reports whether an operator message of the current process contains text.
+func (n *Node) HasNotice(text string) bool {
 	return slices.ContainsFunc(n.notices, func(one string) bool { return strings.Contains(one, text) })
 }
 
-// CutShort returns how many consecutive processes before the current one exited before serving.
-func (n *Node) CutShort() int { return n.failedStarts }
+// FailedStarts returns how many consecutive processes before the current one exited before serving.
+func (n *Node) FailedStarts() int { return n.failedStarts }
 
 // Stop shuts the broker down cleanly and then halts its process. It does nothing if the node is
 // down.

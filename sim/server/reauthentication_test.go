@@ -37,21 +37,21 @@ func TestReauthenticationDuringAnOutage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			connections, failures, finished := 0, 0, false
-			asPeer(t, c.sessionMs, func(on *task.Task, p *peer.Peer, logIn peer.LogIn) {
+			asPeer(t, c.sessionMs, func(on *task.Task, p *peer.Peer, authenticate peer.Authenticator) {
 				start := on.Now()
-				p.Prepare = func(on *task.Task, deadline kafka.Instant) (peer.LogIn, error) {
+				p.Prepare = func(on *task.Task, deadline kafka.Instant) (peer.Authenticator, error) {
 					if at := on.Now().Since(start); c.from <= at && at < c.until {
 						on.SleepUntil(deadline)
 						return nil, errors.New("no response")
 					}
-					return logIn, nil
+					return authenticate, nil
 				}
 				for ; on.Now().Since(start) < 30*second; on.Sleep(100 * time.Millisecond) {
 					sent := on.Now()
 					if !p.Connected() {
 						connections++
 					}
-					_, err := p.Ask(on, kmsg.NewPtrApiVersionsRequest(), sent.Plus(second))
+					_, err := p.Request(on, kmsg.NewPtrApiVersionsRequest(), sent.Plus(second))
 					if at := sent.Since(start); c.failFrom < at && at < c.failTo {
 						if err != nil {
 							failures++
@@ -70,7 +70,7 @@ func TestReauthenticationDuringAnOutage(t *testing.T) {
 }
 
 // asPeer runs fn with a Peer for a broker's SASL listener.
-func asPeer(t *testing.T, sessionMs string, fn func(*task.Task, *peer.Peer, peer.LogIn)) {
+func asPeer(t *testing.T, sessionMs string, fn func(*task.Task, *peer.Peer, peer.Authenticator)) {
 	r := newRig(t, sim.Config{Seed: 1})
 	n := r.addNode(server.Config{ID: 1,
 		Security: server.Security{Listener: true}, Settings: config.Sources{Flags: []config.Entry{
@@ -81,8 +81,8 @@ func asPeer(t *testing.T, sessionMs string, fn func(*task.Task, *peer.Peer, peer
 	r.run(time.Minute, func(on *task.Task, w *env.World, _ *client.Client) {
 		fn(on, peer.New(w, n.SecureAddress(), "test"),
 			func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-				return sasl.Client{Ask: send, Login: config.Login{Mechanism: config.MechanismPlain,
-					User: "node", Password: "secret"}}.LogIn()
+				return sasl.Client{Request: send, Login: config.Login{Mechanism: config.MechanismPlain,
+					User: "node", Password: "secret"}}.Authenticate()
 			})
 	})
 }

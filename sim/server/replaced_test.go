@@ -65,10 +65,10 @@ func TestAReplacedReplicaKeepsWhatAnUncleanElectionHasLost(t *testing.T) {
 	s.steps(s.second.Kill)
 	s.commitKeys("precious")
 	s.steps(s.first.Stop, s.second.Start, s.electUncleanly)
-	s.world.Cut(s.first.Node, s.second.Node)
+	s.world.PartitionLink(s.first.Node, s.second.Node)
 	s.steps(s.first.Start)
 	s.assignTo(s.second, s.third)
-	s.world.Mend(s.first.Node, s.second.Node)
+	s.world.RepairLink(s.first.Node, s.second.Node)
 	s.world.RunFor(30 * time.Second)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
 		t.Error("the only copy of a committed record was deleted")

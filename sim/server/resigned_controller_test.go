@@ -61,8 +61,8 @@ func TestATruncatedDecisionIsNotAcknowledged(t *testing.T) {
 			observe(t)
 		}
 	})
-	s.world.Cut(active.Node, a.Node)
-	s.world.Cut(active.Node, b.Node)
+	s.world.PartitionLink(active.Node, a.Node)
+	s.world.PartitionLink(active.Node, b.Node)
 	response := s.send(active, creation("lost", 1, 2, 3))
 	s.await("the proposal", func() bool {
 		proposed := active.Shard(0).ProposedMetadata()
@@ -73,8 +73,8 @@ func TestATruncatedDecisionIsNotAcknowledged(t *testing.T) {
 	s.await("a new controller", func() bool { return a.Quorum().Leads() || b.Quorum().Leads() })
 	s.create(a, "kept", int32(a.ID))
 	s.steps(func() {
-		s.world.Mend(active.Node, a.Node)
-		s.world.Mend(active.Node, b.Node)
+		s.world.RepairLink(active.Node, a.Node)
+		s.world.RepairLink(active.Node, b.Node)
 	})
 	resume()
 

@@ -154,12 +154,12 @@ func TestAReplicaRetiresWithoutAReadIfTwoRemain(t *testing.T) {
 			return s.third.Start
 		},
 		"killed while verifying": func(s *meteredSet) func() {
-			s.world.Cut(s.third.Node, s.first.Node)
-			s.world.Cut(s.third.Node, s.second.Node)
+			s.world.PartitionLink(s.third.Node, s.first.Node)
+			s.world.PartitionLink(s.third.Node, s.second.Node)
 			s.assignTo(s.first, s.second)
 			s.steps(s.third.Kill)
-			s.world.Mend(s.third.Node, s.first.Node)
-			s.world.Mend(s.third.Node, s.second.Node)
+			s.world.RepairLink(s.third.Node, s.first.Node)
+			s.world.RepairLink(s.third.Node, s.second.Node)
 			return s.third.Start
 		},
 		"killed during the startup that sets it aside": func(s *meteredSet) func() {
@@ -237,8 +237,8 @@ func TestManyReplicasRetireTogetherAndAheadOfSlowOnes(t *testing.T) {
 
 func TestARemovedLeadersUncommittedRecordsAreNotKept(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
-	s.world.Cut(s.first.Node, s.second.Node)
-	s.world.Cut(s.first.Node, s.third.Node)
+	s.world.PartitionLink(s.first.Node, s.second.Node)
+	s.world.PartitionLink(s.first.Node, s.third.Node)
 	b := batch.NewBuilder()
 	b.Append(s.driver.Wall(), nil, []byte("uncommitted"))
 	s.call(s.first, &kmsg.ProduceRequest{Version: 13, Acks: 1, TimeoutMillis: 1000,
@@ -248,8 +248,8 @@ func TestARemovedLeadersUncommittedRecordsAreNotKept(t *testing.T) {
 	s.await("the stray", func() bool {
 		return bytes.Contains(strayBytes(s.first), []byte("uncommitted"))
 	})
-	s.world.Mend(s.first.Node, s.second.Node)
-	s.world.Mend(s.first.Node, s.third.Node)
+	s.world.RepairLink(s.first.Node, s.second.Node)
+	s.world.RepairLink(s.first.Node, s.third.Node)
 	s.world.RunFor(15 * time.Second)
 	if kept := directories(s.first, "orders"); len(kept) > 0 {
 		t.Errorf("%v was kept", kept)
@@ -267,8 +267,8 @@ func TestLeaderEpochsRevealWhatAnUncleanElectionHasLost(t *testing.T) {
 		s.first.Kill()
 		s.steps(s.second.Start, s.third.Start, s.electUncleanly)
 		s.commitKeys("other", "records", "instead")
-		s.world.Cut(s.first.Node, s.second.Node)
-		s.world.Cut(s.first.Node, s.third.Node)
+		s.world.PartitionLink(s.first.Node, s.second.Node)
+		s.world.PartitionLink(s.first.Node, s.third.Node)
 		if running {
 			s.steps(s.first.Start)
 		}
@@ -276,8 +276,8 @@ func TestLeaderEpochsRevealWhatAnUncleanElectionHasLost(t *testing.T) {
 		if !running {
 			s.steps(s.first.Start)
 		}
-		s.world.Mend(s.first.Node, s.second.Node)
-		s.world.Mend(s.first.Node, s.third.Node)
+		s.world.RepairLink(s.first.Node, s.second.Node)
+		s.world.RepairLink(s.first.Node, s.third.Node)
 		s.world.RunFor(30 * time.Second)
 		s.steps(s.first.Stop, s.first.Start)
 		kept := strayBytes(s.first)

@@ -118,9 +118,9 @@ func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
 	observer.Disk().Stall()
 	s.call(s.first, creation("other", int32(s.first.ID)))
 	s.world.RunFor(time.Second)
-	s.world.Cut(leader.Node, observer.Node)
+	s.world.PartitionLink(leader.Node, observer.Node)
 	s.world.RunFor(6 * time.Second)
-	s.world.Mend(leader.Node, observer.Node)
+	s.world.RepairLink(leader.Node, observer.Node)
 	s.world.RunFor(6 * time.Second)
 	now := leader.Quorum().World.Loop.Now()
 	if !slices.ContainsFunc(leader.Quorum().Followers(), func(p raft.Progress) bool {

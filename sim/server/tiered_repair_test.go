@@ -89,8 +89,8 @@ func TestALostObjectCostsOnlyItsOwnRecords(t *testing.T) {
 		"mirror":              {"cleanup.policy=compact", "002-3-", "abcdef", ""},
 		"mirror's manifest":   {"cleanup.policy=compact", "manifest 002-3-", "abcdef", ""},
 	} {
-		for damage, content := range map[string][]byte{"missing": nil, "corrupt": []byte("rot")} {
-			t.Run(name+"/"+damage, func(t *testing.T) {
+		for corruption, content := range map[string][]byte{"missing": nil, "corrupt": []byte("rot")} {
+			t.Run(name+"/"+corruption, func(t *testing.T) {
 				s := newTieredSet(t, c.config)
 				s.assignTo(s.first)
 				s.boots = withSmallPages

@@ -29,7 +29,7 @@ func TestMarkersWaitForTheDecision(t *testing.T) {
 	})
 	follower := s.nodes[slices.IndexFunc(s.nodes,
 		func(n *server.Node) bool { return n != s.first && n.ID != coordinator })]
-	s.world.Cut(s.nodes[coordinator-1].Node, follower.Node)
+	s.world.PartitionLink(s.nodes[coordinator-1].Node, follower.Node)
 	s.spawn(func(on *task.Task, _ *env.World, of *client.Client) {
 		s.commitTransaction(on, of, p)
 	})

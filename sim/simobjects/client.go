@@ -205,13 +205,13 @@ func (c *Client) GetRange(t *task.Task, q env.RangeRequest) (env.ObjectRange, er
 }
 
 // garble applies a Fate.Garble to downloaded data.
-func garble(data []byte, damage uint64) []byte {
-	if damage == 0 || len(data) == 0 {
+func garble(data []byte, corruption uint64) []byte {
+	if corruption == 0 || len(data) == 0 {
 		return data
 	}
-	at := (damage >> 4) % uint64(len(data))
-	data[at] ^= 1 << (damage & 7)
-	if damage&8 != 0 {
+	at := (corruption >> 4) % uint64(len(data))
+	data[at] ^= 1 << (corruption & 7)
+	if corruption&8 != 0 {
 		return data[:at]
 	}
 	return data

@@ -25,7 +25,7 @@ func Acknowledgements(events []Event) []Acknowledgement {
 	var all []Acknowledgement
 	for i := range events {
 		response := &events[i]
-		if response.Kind != Answer || response.Pair < 0 || response.Until == kafka.Never {
+		if response.Kind != Response || response.Pair < 0 || response.Until == kafka.Never {
 			continue
 		}
 		request := &events[response.Pair]

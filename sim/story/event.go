@@ -18,10 +18,10 @@ import (
 type Kind uint8
 
 const (
-	// Question is a request to a broker.
-	Question Kind = iota
-	// Answer is a broker's response.
-	Answer
+	// Request is a request to a broker.
+	Request Kind = iota
+	// Response is a broker's response.
+	Response
 	// Disk is a disk operation.
 	Disk
 	// Note is an event that a program reported.

@@ -17,7 +17,7 @@ const textMax = 150
 func (p *picker) textOf(i int) string {
 	e := &p.events[i]
 	switch e.Kind {
-	case Question:
+	case Request:
 		return truncate(p.exchange(i))
 	case Fault:
 		return faultText(e)

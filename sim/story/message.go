@@ -36,7 +36,7 @@ func messages(r *trace.Recording) []Event {
 	for i := range r.Messages {
 		m := &r.Messages[i]
 		all[i] = decoded{of: m, request: -1, name: "malformed request"}
-		if m.Answer {
+		if m.IsResponse {
 			continue
 		}
 		request, correlation, known := readRequest(m.Payload)
@@ -51,7 +51,7 @@ func messages(r *trace.Recording) []Event {
 		requests[call{m.Connection, correlation}] = request
 	}
 	for i := range r.Messages {
-		if m := &r.Messages[i]; m.Answer {
+		if m := &r.Messages[i]; m.IsResponse {
 			all[i].name = "response"
 			if len(m.Payload) >= 4 {
 				at := call{m.Connection, int32(binary.BigEndian.Uint32(m.Payload))}
@@ -161,11 +161,11 @@ const partsInText = 3
 // event summarises a message as an Event.
 func (d *decoded) event(r *trace.Recording, names topicNames) Event {
 	m, c := d.of, r.Connections[d.of.Connection]
-	e := Event{Kind: Question, From: m.Sent, Until: m.Received, Node: c.From, To: c.To, Pair: -1}
-	if m.Answer {
-		e.Kind, e.Node, e.To = Answer, c.To, c.From
+	e := Event{Kind: Request, From: m.Sent, Until: m.Received, Node: c.From, To: c.To, Pair: -1}
+	if m.IsResponse {
+		e.Kind, e.Node, e.To = Response, c.To, c.From
 	}
-	t := summariser{names: names, response: m.Answer}
+	t := summariser{names: names, response: m.IsResponse}
 	t.summarise(d.body)
 	var lines []string
 	for i := range t.parts {

@@ -142,7 +142,7 @@ func (p *picker) endOfScan(first int) kafka.Instant {
 	end, client := p.events[first].From, p.events[first].Node
 	for i := first; i < len(p.events) && p.events[i].From < end.Plus(scanPause); i++ {
 		e := &p.events[i]
-		if e.Kind == Question && e.Node == client && e.Pair >= 0 && slices.Contains(e.Subjects, p.about) {
+		if e.Kind == Request && e.Node == client && e.Pair >= 0 && slices.Contains(e.Subjects, p.about) {
 			end = p.events[e.Pair].From
 		}
 	}
@@ -153,7 +153,7 @@ func (p *picker) endOfScan(first int) kafka.Instant {
 func (p *picker) requestOf(call *sim.Call) int {
 	at := p.record.Stamped(call.Called)
 	return slices.IndexFunc(p.events, func(e Event) bool {
-		return e.Kind == Question && e.Node == call.Client && e.From >= at &&
+		return e.Kind == Request && e.Node == call.Client && e.From >= at &&
 			(slices.Contains(e.Subjects, p.about) || strings.HasPrefix(p.about, groupPrefix))
 	})
 }
@@ -185,7 +185,7 @@ func (p *picker) weight(i int) int {
 		return weightConcerned
 	case e.From > p.ends || e.From < p.begins && len(p.labels) > 1:
 		return 0
-	case e.Kind == Question && slices.Contains(e.Subjects, p.about) && e.From >= p.begins:
+	case e.Kind == Request && slices.Contains(e.Subjects, p.about) && e.From >= p.begins:
 		return weightSubject
 	case e.Kind != Fault:
 		return 0

@@ -46,20 +46,20 @@ func TestEventsAreOrderedAndPaired(t *testing.T) {
 			t.Fatalf("%+v has the pair %+v", e, events[e.Pair])
 		}
 	}
-	for kind := story.Question; kind < story.Failure; kind++ {
+	for kind := story.Request; kind < story.Failure; kind++ {
 		if seen[kind] == 0 {
 			t.Errorf("there is no event of kind %d", kind)
 		}
 	}
-	if seen[story.Answer]*10 < seen[story.Question]*8 {
-		t.Errorf("%d responses to %d requests", seen[story.Answer], seen[story.Question])
+	if seen[story.Response]*10 < seen[story.Request]*8 {
+		t.Errorf("%d responses to %d requests", seen[story.Response], seen[story.Request])
 	}
 }
 
 // acknowledged returns the index of a successful single-partition Produce request, or -1.
 func acknowledged(events []story.Event) int {
 	return slices.IndexFunc(events, func(e story.Event) bool {
-		return e.Kind == story.Question && e.Pair >= 0 && len(e.Subjects) == 1 &&
+		return e.Kind == story.Request && e.Pair >= 0 && len(e.Subjects) == 1 &&
 			strings.HasPrefix(e.Text, "Produce") && strings.Contains(events[e.Pair].Text, "at offset")
 	})
 }

@@ -181,8 +181,8 @@ func (b *Bed) startAuditor() {
 	b.audit.done = b.Spawn("auditor", b.audit.tail)
 }
 
-// forget treats all topics as deleted. Partitions that are followed by name start again.
-func (a *audit) forget() {
+// dropTopics treats all topics as deleted. Partitions that are followed by name start again.
+func (a *audit) dropTopics() {
 	for _, l := range a.logs {
 		if l.id == [16]byte{} {
 			*l = partitionLog{TopicPartition: l.TopicPartition}

@@ -14,7 +14,7 @@ func (b *Bed) BackUpDisks() (restore func()) {
 	return func() {
 		b.audit.stopped = true
 		b.require("stop the auditor", b.audit.done)
-		b.audit.forget()
+		b.audit.dropTopics()
 		b.whileBrokersAreDown(func(n *server.Node) {
 			cluster.RestoreFiles(n.Disk(), saved[n])
 			b.cluster.BeginHistory()

@@ -133,7 +133,7 @@ func (b *Bed) LoseCluster() {
 	b.audit.stopped = true
 	b.require("stop the auditor", b.audit.done)
 	b.disaster.committed = b.Committed()
-	b.audit.forget()
+	b.audit.dropTopics()
 	for _, n := range b.cluster.Nodes {
 		n.Kill()
 		n.Disk().Heal()

@@ -90,18 +90,18 @@ func (b *Bed) disturbRoll(replaced *instance, rest []*instance) {
 }
 
 // Withdraw stops a process's instance, or cuts it off from the brokers, until restore is called.
-func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
+func (b *Bed) Withdraw(p *Process, isolated bool) (restore func()) {
 	in := p.instance
-	if !cutOff {
+	if !isolated {
 		b.hold(in)
 		return in.release
 	}
 	for _, n := range b.cluster.Nodes {
-		b.World.Cut(in.node, n.Node)
+		b.World.PartitionLink(in.node, n.Node)
 	}
 	return func() {
 		for _, n := range b.cluster.Nodes {
-			b.World.Mend(in.node, n.Node)
+			b.World.RepairLink(in.node, n.Node)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func (r *queueRun) work(t *task.Task, link restorelink.Link) error {
 	topic := response.(*kmsg.MetadataResponse).Topics[0]
 	for i, p := range topic.Partitions {
 		address := r.cluster.Nodes[p.Leader-1].Address()
-		conn, err := client.Dial(t, link.Options, address, t.Now().Plus(client.DialPatience))
+		conn, err := client.Dial(t, link.Options, address, t.Now().Plus(client.DialTimeout))
 		if err != nil {
 			return err
 		}

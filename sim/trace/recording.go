@@ -34,9 +34,9 @@ type Connection struct {
 // Message is one frame that was sent over a connection.
 type Message struct {
 	Connection int
-	// Answer is set if the message went to the node that dialled.
-	Answer bool
-	Sent   kafka.Instant
+	// IsResponse is set if the message went to the node that dialled.
+	IsResponse bool
+	Sent       kafka.Instant
 	// Received is kafka.Never for a message that was lost.
 	Received kafka.Instant
 	// Bytes is the size including the length prefix, and Payload is the data after the prefix. The
@@ -134,7 +134,7 @@ func (r *Recording) Receive(at kafka.Instant, otherEnd uint64, payload []byte) {
 	for len(s.parts) > 0 && s.parts[0].end <= s.read {
 		s.parts = s.parts[1:]
 	}
-	r.Messages = append(r.Messages, Message{Connection: index / 2, Answer: index%2 == 1, Sent: sent,
+	r.Messages = append(r.Messages, Message{Connection: index / 2, IsResponse: index%2 == 1, Sent: sent,
 		Received: at, Bytes: size, Payload: append([]byte(nil), payload...)})
 }
 
@@ -195,7 +195,7 @@ func (r *Recording) Close() {
 	}
 	for i := range r.streams {
 		for _, p := range r.streams[i].parts {
-			lost := Message{Connection: i / 2, Answer: i%2 == 1, Sent: p.at, Received: kafka.Never,
+			lost := Message{Connection: i / 2, IsResponse: i%2 == 1, Sent: p.at, Received: kafka.Never,
 				Bytes: int64(len(p.bytes))}
 			if len(p.bytes) > lengthBytes {
 				lost.Payload = p.bytes[lengthBytes:]

@@ -83,7 +83,7 @@ func (t *Trace) add(r *notes, n Note) {
 	r.add(n)
 	if t.Watching() {
 		// These lines are compared to locate a divergence. The hash covers what the text omits.
-		t.Say("%s: %s hash=%016x", cmp.Or(n.Who, "world"), n.Text(), t.hash)
+		t.Printf("%s: %s hash=%016x", cmp.Or(n.Who, "world"), n.Text(), t.hash)
 	}
 }
 
@@ -124,8 +124,8 @@ func (t *Trace) Watching() bool {
 	return current >= t.watchFrom && current < t.watchTo
 }
 
-// Say logs a line about the current event. Call it only while Watching.
-func (t *Trace) Say(format string, args ...any) {
+// Printf logs a line about the current event. Call it only while Watching.
+func (t *Trace) Printf(format string, args ...any) {
 	t.lines = append(t.lines, "             "+readable.Line(fmt.Sprintf(format, args...)))
 }
 

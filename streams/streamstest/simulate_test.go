@@ -187,7 +187,7 @@ func TestSimulateFailsIfMostRecordsOfAStepAreLate(t *testing.T) {
 	streamstest.Simulate(t, simulation(15))
 }
 
-func TestTestsRefuseWhatRunRefuses(t *testing.T) {
+func TestTestsRejectWhatRunRejects(t *testing.T) {
 	from := func(t *streams.Topology, topic string) clickStream {
 		return streams.From(t, topic, streams.String, streams.String)
 	}
@@ -200,18 +200,18 @@ func TestTestsRefuseWhatRunRefuses(t *testing.T) {
 		streams.LeftJoinTable(rows, clicks.Repartition("clicks", 0).ToTable("clicks"), "b", first)
 		return t
 	}
-	const refusal = "call Topology.PreferOrder"
+	const rejection = "call Topology.PreferOrder"
 	s := simulateClicks(countInStore)
 	s.Upgrade = crossed
-	expectPrinted(t, s, refusal)
+	expectPrinted(t, s, rejection)
 	d := streamstest.NewDriver(t, s.Topology(), streamstest.DriverConfig{})
-	if err := d.TryUpgrade(crossed()); !strings.Contains(fmt.Sprint(err), refusal) {
+	if err := d.TryUpgrade(crossed()); !strings.Contains(fmt.Sprint(err), rejection) {
 		t.Errorf("TryUpgrade returns %v", err)
 	}
 	s.Topology, s.Upgrade = crossed, nil
-	expectPrinted(t, s, refusal)
+	expectPrinted(t, s, rejection)
 
-	expectRefusal := func(topology *streams.Topology, want string) {
+	expectRejection := func(topology *streams.Topology, want string) {
 		r := &transcript{TB: t}
 		config := streamstest.DriverConfig{Partitions: map[string]int32{"clicks": 1}}
 		var running sync.WaitGroup
@@ -221,12 +221,12 @@ func TestTestsRefuseWhatRunRefuses(t *testing.T) {
 			t.Errorf("the driver prints %q, want %q", r.text, want)
 		}
 	}
-	expectRefusal(crossed(), refusal)
+	expectRejection(crossed(), rejection)
 	patterns := streams.NewTopology("patterns")
 	for _, pattern := range []string{"cl.*", ".*ks"} {
 		streams.FromPattern(patterns, pattern, streams.String, streams.String).Peek(func(_, _ string) {})
 	}
-	expectRefusal(patterns, "narrow one of the patterns")
+	expectRejection(patterns, "narrow one of the patterns")
 
 	// A deployed application keeps its loops.
 	accepted := crossed()

@@ -85,7 +85,7 @@ func (c *Control) WarnUnenforcedACLs() {
 }
 
 // Denied returns the number of denied actions.
-func (c *Control) Denied() int64 { return int64(c.audit.Refusals) }
+func (c *Control) Denied() int64 { return int64(c.audit.Denials) }
 
 // Self returns the caller for this broker's own requests.
 func Self() *kafka.Caller { return AsNode(&kafka.Caller{}) }

@@ -30,8 +30,8 @@ type Audit struct {
 	Now func() kafka.Instant
 	// LogChanges is authorizer.log.changes.
 	LogChanges bool
-	// Refusals counts the denied actions, whether they were logged or not.
-	Refusals uint64
+	// Denials counts the denied actions, whether they were logged or not.
+	Denials uint64
 
 	denials, changes budget
 }
@@ -47,7 +47,7 @@ func (a *Audit) record(caller *kafka.Caller, key int16, action acl.Action, decis
 	verdict := "allowed"
 	if !decision.Allowed {
 		verdict = "denied"
-		if a.Refusals++; !a.allowLine(&a.denials, denialLinesMax, "refusals") {
+		if a.Denials++; !a.allowLine(&a.denials, denialLinesMax, "refusals") {
 			return
 		}
 	} else if !isChange(action.Operation) || key == wire.KeyDescribeCluster || !a.allowChangeLine() {

@@ -16,7 +16,7 @@ import (
 func (g *Guard) denyCluster(q kmsg.Request) kmsg.Response {
 	api, _ := wire.Lookup(g.key)
 	message := kmsg.StringPtr(
-		fmt.Sprintf("Request %s needs %s permission.", api.Name, g.rights.Cluster))
+		fmt.Sprintf("Request %s needs %s permission.", api.Name, g.permissions.Cluster))
 	response := q.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.DescribeACLsResponse:

@@ -1,4 +1,4 @@
-// Package authorize enforces the permissions in wire.Rights. A Guard wraps a handler: it removes
+// Package authorize enforces the permissions in wire.Permissions. A Guard wraps a handler: it removes
 // unauthorized resources from the request, filters the response, and adds Kafka's authorization
 // errors. Produce, Fetch and OffsetCommit do not use a Guard: they check each resource with a
 // Connection.

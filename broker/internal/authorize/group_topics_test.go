@@ -39,7 +39,7 @@ func TestGroupDescriptionsHideDeniedTopics(t *testing.T) {
 		wire.KeyDescribeShareGroupOffsets} {
 		for operation, visible := range map[acl.Operation]bool{acl.Describe: true, acl.Create: false} {
 			g := guardWith(allow(acl.Describe, acl.Group), allow(operation, acl.Topic))
-			response, err := json.Marshal(g.Answer(kmsg.RequestForKey(key), func() kmsg.Response {
+			response, err := json.Marshal(g.Respond(kmsg.RequestForKey(key), func() kmsg.Response {
 				r := kmsg.ResponseForKey(key)
 				fill(reflect.ValueOf(r).Elem())
 				return r
@@ -54,7 +54,7 @@ func TestGroupDescriptionsHideDeniedTopics(t *testing.T) {
 func TestDeniedShareOffsetsDoNotBecomeAllOffsets(t *testing.T) {
 	q := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	fill(reflect.ValueOf(q).Elem())
-	r := guardWith(allow(acl.Describe, acl.Group)).Answer(q, func() kmsg.Response {
+	r := guardWith(allow(acl.Describe, acl.Group)).Respond(q, func() kmsg.Response {
 		if topics := q.Groups[0].Topics; topics == nil || len(topics) > 0 {
 			t.Errorf("the handler got the topics %#v, want an empty list", topics)
 		}
@@ -73,7 +73,7 @@ func TestEveryTopicOfATopologyIsAuthorized(t *testing.T) {
 		{RepartitionSourceTopics: internal}, {StateChangelogTopics: internal}}) {
 		q := &kmsg.StreamsGroupHeartbeatRequest{Group: "g",
 			Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: subtopologies{{}, s}}}
-		r := guardWith(allow(acl.Read, acl.Group)).Answer(q, q.ResponseKind)
+		r := guardWith(allow(acl.Read, acl.Group)).Respond(q, q.ResponseKind)
 		if code := r.(*kmsg.StreamsGroupHeartbeatResponse).ErrorCode; code != topicDenied {
 			t.Errorf("%+v: error %d", s, code)
 		}
@@ -90,7 +90,7 @@ func TestEveryTopicOfADescriptionIsAuthorized(t *testing.T) {
 		with(kmsg.TopologyDescriptionNode{SinkTopic: new(secret)}),
 		{GlobalStores: []kmsg.TopologyDescriptionGlobalStore{{Source: source}}}} {
 		q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}}
-		r := guardWith(allow(acl.Describe, acl.Group)).Answer(q, func() kmsg.Response {
+		r := guardWith(allow(acl.Describe, acl.Group)).Respond(q, func() kmsg.Response {
 			return &kmsg.StreamsGroupDescribeResponse{
 				Groups: []kmsg.StreamsGroupDescribeResponseGroup{{Group: "g", TopologyDescription: &d}}}
 		}).(*kmsg.StreamsGroupDescribeResponse)

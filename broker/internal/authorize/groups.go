@@ -36,7 +36,7 @@ func (g *Guard) handleIfGroupAllowed(q kmsg.Request, id string) kmsg.Response {
 }
 
 func denyGroups(q kmsg.Request) kmsg.Response {
-	return group.Refuse(q, kafka.ErrGroupAuthorizationFailed)
+	return group.Reject(q, kafka.ErrGroupAuthorizationFailed)
 }
 
 // consumerGroupHeartbeat authorizes the subscribed topic names. The coordinator authorizes regular
@@ -47,7 +47,7 @@ func (g *Guard) consumerGroupHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) km
 	}
 	for _, name := range q.SubscribedTopicNames {
 		if !g.topic(name) {
-			return group.Refuse(q, kafka.ErrTopicAuthorizationFailed)
+			return group.Reject(q, kafka.ErrTopicAuthorizationFailed)
 		}
 	}
 	return g.handle()
@@ -68,7 +68,7 @@ func (f *TopicFilter) MayDescribe(topic string) bool {
 func (g *Guard) listGroups(*kmsg.ListGroupsRequest) kmsg.Response {
 	return amend(g, func(r *kmsg.ListGroupsResponse) {
 		removeDenied(&r.Groups, func(group kmsg.ListGroupsResponseGroup) bool {
-			return g.override.Allowed || g.may(g.rights.Group, acl.Group, group.Group)
+			return g.override.Allowed || g.may(g.permissions.Group, acl.Group, group.Group)
 		})
 	})
 }

@@ -22,12 +22,12 @@ type Guard struct {
 	// arrived in an Envelope, in which case the forwarding node has already written the request's
 	// changes to its audit log.
 	AtControllers, Forwarded bool
-	// Task, if set, is the task that calls Answer. It may then yield between two resources.
+	// Task, if set, is the task that calls Respond. It may then yield between two resources.
 	Task *task.Task
 
-	subject acl.Subject
-	key     int16
-	rights  wire.Rights
+	subject     acl.Subject
+	key         int16
+	permissions wire.Permissions
 	// override is the decision on rights.Instead, the cluster permission that replaces per-resource
 	// checks.
 	override acl.Decision
@@ -36,9 +36,9 @@ type Guard struct {
 	topics *topicacl.Checker
 }
 
-// Answer authorizes a request and returns its response, or nil to close the connection. It removes
+// Respond authorizes a request and returns its response, or nil to close the connection. It removes
 // denied resources from q in place, and calls handle at most once for the rest.
-func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Response {
+func (g *Guard) Respond(q kmsg.Request, handle func() kmsg.Response) kmsg.Response {
 	g.begin(q.Key())
 	g.handle = handle
 	g.topics = nil
@@ -48,7 +48,7 @@ func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Respons
 	if check := checkOf(g.key); check != nil {
 		return check(g, q)
 	}
-	switch r := g.rights; {
+	switch r := g.permissions; {
 	case r.Open:
 		return handle()
 	case r.Cluster == 0 || r.TransactionalID != 0 || r.Group != 0 || r.Topic != 0:
@@ -64,10 +64,10 @@ func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Respons
 }
 
 func (g *Guard) begin(key int16) {
-	g.subject, g.key, g.rights = acl.NewSubject(g.Caller.Principal, g.Caller.Host), key,
-		wire.RightsOf(key)
-	if g.rights.Instead != 0 {
-		g.override = g.Authorizer.Authorize(&g.subject, OnCluster(g.rights.Instead))
+	g.subject, g.key, g.permissions = acl.NewSubject(g.Caller.Principal, g.Caller.Host), key,
+		wire.PermissionsOf(key)
+	if g.permissions.Instead != 0 {
+		g.override = g.Authorizer.Authorize(&g.subject, OnCluster(g.permissions.Instead))
 	}
 }
 
@@ -79,15 +79,15 @@ func OnCluster(operation acl.Operation) acl.Action {
 // cluster, transactionalID, group and topic report whether the caller has the API's permission on a
 // resource named in the request. Denials are counted and logged.
 
-func (g *Guard) cluster() bool { return g.require(g.rights.Cluster, acl.Cluster, acl.ClusterName) }
+func (g *Guard) cluster() bool { return g.require(g.permissions.Cluster, acl.Cluster, acl.ClusterName) }
 
 func (g *Guard) transactionalID(id string) bool {
-	return g.require(g.rights.TransactionalID, acl.TransactionalID, id)
+	return g.require(g.permissions.TransactionalID, acl.TransactionalID, id)
 }
 
-func (g *Guard) group(id string) bool { return g.require(g.rights.Group, acl.Group, id) }
+func (g *Guard) group(id string) bool { return g.require(g.permissions.Group, acl.Group, id) }
 
-func (g *Guard) topic(name string) bool { return g.require(g.rights.Topic, acl.Topic, name) }
+func (g *Guard) topic(name string) bool { return g.require(g.permissions.Topic, acl.Topic, name) }
 
 func (g *Guard) deniesTopic(name string) bool { return !g.topic(name) }
 

@@ -63,7 +63,7 @@ func authorizeFilled(t *testing.T, key, version int16,
 		Caller: &kafka.Caller{Principal: kafka.Anonymous()},
 		View:   controller.View{Image: metadata, Static: &config.Static{}},
 		Audit:  &Audit{Log: func(string) {}, Now: func() kafka.Instant { return 0 }}}
-	response, err = json.Marshal(g.Answer(q, func() kmsg.Response {
+	response, err = json.Marshal(g.Respond(q, func() kmsg.Response {
 		handled = q.AppendTo([]byte{})
 		return q.ResponseKind()
 	}))
@@ -85,7 +85,7 @@ func imageWithTopic(t *testing.T, name string, id kafka.TopicID) *image.Image {
 	return next
 }
 
-// Every version of every API is allowed with its permissions from wire.Rights, and denied without
+// Every version of every API is allowed with its permissions from wire.Permissions, and denied without
 // them.
 func TestEveryAPIRequiresItsPermissions(t *testing.T) {
 	denial := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
@@ -93,15 +93,15 @@ func TestEveryAPIRequiresItsPermissions(t *testing.T) {
 		wire.KeyShareFetch, wire.KeyShareAcknowledge}
 	filtered := []int16{wire.KeyListGroups, wire.KeyListTransactions, wire.KeyDescribeTopicPartitions}
 	for _, api := range append(wire.Table(), wire.PeerTable()...) {
-		rights := wire.RightsOf(api.Key)
+		permissions := wire.PermissionsOf(api.Key)
 		var entries []acl.Entry
 		for resource := acl.Topic; resource <= acl.User; resource++ {
-			if operation := rights.On(resource); operation != 0 {
+			if operation := permissions.On(resource); operation != 0 {
 				entries = append(entries, allow(operation, resource))
 			}
 		}
-		if rights.Open != (entries == nil) {
-			t.Errorf("%s needs an entry in wire.Rights, either open or with operations", api.Name)
+		if permissions.Open != (entries == nil) {
+			t.Errorf("%s needs an entry in wire.Permissions, either open or with operations", api.Name)
 		}
 		if api.Key == wire.KeyMetadata {
 			entries = append(entries, allow(acl.Create, acl.Topic))
@@ -111,7 +111,7 @@ func TestEveryAPIRequiresItsPermissions(t *testing.T) {
 				denial.Match(response) {
 				t.Errorf("%s v%d with permissions: %s", api.Name, v, response)
 			}
-			if rights.Open || slices.Contains(filtered, api.Key) {
+			if permissions.Open || slices.Contains(filtered, api.Key) {
 				continue
 			}
 			response, handled := authorizeFilled(t, api.Key, v, nil)
@@ -125,7 +125,7 @@ func TestEveryAPIRequiresItsPermissions(t *testing.T) {
 func TestHandlersAreSkippedUntilACLsAreLoaded(t *testing.T) {
 	for _, key := range []int16{wire.KeyDescribeDelegationToken, wire.KeyDescribeTopicPartitions} {
 		g := Guard{Caller: &kafka.Caller{Principal: kafka.Anonymous()}}
-		g.Answer(kmsg.RequestForKey(key), func() kmsg.Response {
+		g.Respond(kmsg.RequestForKey(key), func() kmsg.Response {
 			t.Errorf("%s is handled", kmsg.NameForKey(key))
 			return nil
 		})
@@ -153,8 +153,8 @@ func TestAuditLogIsLimitedAndQuoted(t *testing.T) {
 	a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{})
 	want := append(slices.Repeat([]string{"denied DELETE"}, denialLinesMax), "more than",
 		"allowed DELETE", "7 refusals were not logged", "denied DELETE")
-	if len(lines) != len(want) || a.Refusals != denialLinesMax+8 {
-		t.Fatalf("%d lines, %d refusals", len(lines), a.Refusals)
+	if len(lines) != len(want) || a.Denials != denialLinesMax+8 {
+		t.Fatalf("%d lines, %d refusals", len(lines), a.Denials)
 	}
 	for i, line := range lines {
 		if !strings.HasPrefix(line, "audit: "+want[i]) || len(line) > 1000 ||

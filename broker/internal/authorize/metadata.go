@@ -78,7 +78,7 @@ func (g *Guard) removeDeniedTopics(q *kmsg.MetadataRequest) (denied []kmsg.Metad
 
 // describes is like Guard.topic, for Metadata.
 func (g *Guard) describes(name string) bool {
-	if g.topics != nil && g.topics.Allows(g.rights.Topic, name) {
+	if g.topics != nil && g.topics.Allows(g.permissions.Topic, name) {
 		g.pace(acl.Topic)
 		return true
 	}

@@ -31,7 +31,7 @@ func TestRestoreRequiresCreateAndAlter(t *testing.T) {
 		expect := func(topic kmsg.CreateTopicsRequestTopic, want bool) {
 			q := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}}
 			handled := false
-			g.Answer(q, func() kmsg.Response { handled = true; return q.ResponseKind() })
+			g.Respond(q, func() kmsg.Response { handled = true; return q.ResponseKind() })
 			if handled != want {
 				t.Errorf("%s with %v on the cluster: handled is %t", topic.Topic, granted, handled)
 			}

@@ -21,7 +21,7 @@ func (g *Guard) streamsGroupHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) kmsg
 	case !g.group(q.Group):
 		return denyGroups(q)
 	case q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasHidden):
-		return group.Refuse(q, kafka.ErrTopicAuthorizationFailed)
+		return group.Reject(q, kafka.ErrTopicAuthorizationFailed)
 	}
 	return g.handle()
 }

@@ -16,8 +16,8 @@ func (g *Guard) initProducerID(q *kmsg.InitProducerIDRequest) kmsg.Response {
 	if q.TransactionalID != nil {
 		return g.handleIfTransactionAllowed(q, *q.TransactionalID)
 	}
-	if !g.Authorizer.AuthorizeSome(&g.subject, g.rights.Topic, acl.Topic).Allowed && !g.cluster() {
-		return txn.Refuse(q, kafka.ErrClusterAuthorizationFailed)
+	if !g.Authorizer.AuthorizeSome(&g.subject, g.permissions.Topic, acl.Topic).Allowed && !g.cluster() {
+		return txn.Reject(q, kafka.ErrClusterAuthorizationFailed)
 	}
 	return g.handle()
 }
@@ -30,7 +30,7 @@ func (g *Guard) endTxn(q *kmsg.EndTxnRequest) kmsg.Response {
 // ID.
 func (g *Guard) handleIfTransactionAllowed(q kmsg.Request, id string) kmsg.Response {
 	if !g.transactionalID(id) {
-		return txn.Refuse(q, kafka.ErrTransactionalIDAuthorizationFailed)
+		return txn.Reject(q, kafka.ErrTransactionalIDAuthorizationFailed)
 	}
 	return g.handle()
 }
@@ -51,7 +51,7 @@ func (g *Guard) addPartitionsToTxn(q *kmsg.AddPartitionsToTxnRequest) kmsg.Respo
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
 	for _, t := range q.Topics {
 		topic, found := kmsg.AddPartitionsToTxnResponseTopic{Topic: t.Topic}, g.View.Image.Topic(t.Topic)
-		mayWrite := g.may(g.rights.Topic, acl.Topic, t.Topic) && !controller.IsInternal(t.Topic)
+		mayWrite := g.may(g.permissions.Topic, acl.Topic, t.Topic) && !controller.IsInternal(t.Topic)
 		for _, p := range t.Partitions {
 			code := int16(kafka.ErrOperationNotAttempted)
 			switch {
@@ -83,7 +83,7 @@ func (g *Guard) addOffsetsToTxn(q *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
 func (g *Guard) txnOffsetCommit(q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	switch {
 	case !g.transactionalID(q.TransactionalID):
-		return group.Refuse(q, kafka.ErrTransactionalIDAuthorizationFailed)
+		return group.Reject(q, kafka.ErrTransactionalIDAuthorizationFailed)
 	case !g.group(q.Group):
 		return denyGroups(q)
 	}
@@ -92,7 +92,7 @@ func (g *Guard) txnOffsetCommit(q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 		code := g.topicError(q.Version >= 6, t.Topic, t.TopicID)
 		if code != kafka.None {
 			one := &kmsg.TxnOffsetCommitRequest{Topics: []kmsg.TxnOffsetCommitRequestTopic{t}}
-			denied = append(denied, group.Refuse(one, code).(*kmsg.TxnOffsetCommitResponse).Topics...)
+			denied = append(denied, group.Reject(one, code).(*kmsg.TxnOffsetCommitResponse).Topics...)
 		}
 		return code == kafka.None
 	})
@@ -122,7 +122,7 @@ func (g *Guard) describeTransactions(q *kmsg.DescribeTransactionsRequest) kmsg.R
 func (g *Guard) listTransactions(*kmsg.ListTransactionsRequest) kmsg.Response {
 	return amend(g, func(r *kmsg.ListTransactionsResponse) {
 		removeDenied(&r.TransactionStates, func(s kmsg.ListTransactionsResponseTransactionState) bool {
-			return g.may(g.rights.TransactionalID, acl.TransactionalID, s.TransactionalID)
+			return g.may(g.permissions.TransactionalID, acl.TransactionalID, s.TransactionalID)
 		})
 	})
 }

@@ -12,7 +12,7 @@ func (r *Router) Expire(t *task.Task, kind *Kind, lifetimeMs int64,
 	cleanUp func(coordinator.Machine, coordinator.Moment) coordinator.Decision) {
 	for _, c := range r.CoordinatorsOf(kind) {
 		deleted := 0
-		code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+		code := c.Execute(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 			if !r.Clock.IsTrusted() {
 				return coordinator.Decision{}
 			}

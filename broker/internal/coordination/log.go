@@ -40,8 +40,8 @@ func (l coordinatorLog) EachBatch(t *task.Task, fn func(batch.Batch) error) erro
 	return err
 }
 
-// AwaitRoom implements coordinators.Log.
-func (l coordinatorLog) AwaitRoom(t *task.Task, bytes int) {
+// AwaitSpace implements coordinators.Log.
+func (l coordinatorLog) AwaitSpace(t *task.Task, bytes int) {
 	// If the journal has failed, the append reports the error.
 	_ = l.Log.AwaitReady(t, bytes, kafka.Never)
 }

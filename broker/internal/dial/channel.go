@@ -153,10 +153,10 @@ func (c *channel[Q, K, A]) send(t *task.Task, d *destination[Q, A], q kmsg.Reque
 		return nil
 	}
 	p := c.connection(d, address)
-	response, err := p.Ask(t, q, t.Now().Plus(c.protocol.Timeout))
+	response, err := p.Request(t, q, t.Now().Plus(c.protocol.Timeout))
 	d.idle = append(d.idle, p)
 	if err != nil {
-		return nil // Ask has logged the error
+		return nil // Request has logged the error
 	}
 	return response
 }

@@ -44,12 +44,12 @@ func (d *Dialer) newPeer(listener string, address env.Address, clientID string) 
 	switch {
 	case login == nil:
 	case login.External():
-		p.Prepare = func(t *task.Task, deadline kafka.Instant) (peer.LogIn, error) {
+		p.Prepare = func(t *task.Task, deadline kafka.Instant) (peer.Authenticator, error) {
 			begun, err := d.World.Credentials.Begin(t, listener, address, deadline)
 			return d.authenticator(address, *login, &begun), err
 		}
 	default:
-		p.LogIn = d.authenticator(address, *login, nil)
+		p.Authenticator = d.authenticator(address, *login, nil)
 	}
 	p.TLS = d.TLSOf(listener)
 	p.HasShutDown = d.hasShutDown
@@ -65,11 +65,11 @@ func (d *Dialer) hasShutDown(id kafka.BrokerID) bool {
 // authenticator returns the SASL client for a peer. It logs rejected credentials, which only an
 // operator can fix. begun is nil for a password.
 func (d *Dialer) authenticator(address env.Address, login config.Login,
-	begun *env.Authentication) peer.LogIn {
+	begun *env.Authentication) peer.Authenticator {
 	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-		client := sasl.Client{Login: login, Begun: begun, Nonce: d.sessions.Nonce(), Ask: send}
-		sessionMs, err := client.LogIn()
-		if errors.Is(err, sasl.ErrRefused) {
+		client := sasl.Client{Login: login, Begun: begun, Nonce: d.sessions.Nonce(), Request: send}
+		sessionMs, err := client.Authenticate()
+		if errors.Is(err, sasl.ErrRejected) {
 			d.sessions.ReportAuthFailure(fmt.Errorf("SASL authentication to %s failed: %w", address, err))
 		}
 		return sessionMs, err

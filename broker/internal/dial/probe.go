@@ -16,7 +16,7 @@ const probeTimeout = time.Second
 // because an unreachable voter could stall the quorum.
 func (d *Dialer) Reachable(t *task.Task, at env.Address) bool {
 	conn, err := d.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
-		SilentDoor{}, t.Now().Plus(probeTimeout))
+		SilentHandler{}, t.Now().Plus(probeTimeout))
 	if err == nil {
 		conn.Close()
 	}
@@ -32,16 +32,16 @@ func (d *Dialer) ControllerFeatures(t *task.Task, at env.Address, id kafka.Broke
 	return p.Features(), err
 }
 
-// SilentDoor is an env.Door that discards all frames.
-type SilentDoor struct{}
+// SilentHandler is an env.ConnHandler that discards all frames.
+type SilentHandler struct{}
 
-// Opened implements env.Door.
-func (SilentDoor) Opened(env.Conn) {}
+// Opened implements env.ConnHandler.
+func (SilentHandler) Opened(env.Conn) {}
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 //
 //sim:unreached a broker sends nothing without a request
-func (SilentDoor) Received(_ env.Conn, frame *env.Frame) { frame.Release() }
+func (SilentHandler) Received(_ env.Conn, frame *env.Frame) { frame.Release() }
 
-// Closed implements env.Door.
-func (SilentDoor) Closed(env.Conn, error) {}
+// Closed implements env.ConnHandler.
+func (SilentHandler) Closed(env.Conn, error) {}

@@ -116,9 +116,9 @@ func (m *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, e
 }
 
 // quorumDetector is the listener of awaitFormerCluster. It records whether a quorum sends requests
-// to this node, and responds only to ApiVersions. It implements env.Door.
+// to this node, and responds only to ApiVersions. It implements env.ConnHandler.
 type quorumDetector struct {
-	dial.SilentDoor
+	dial.SilentHandler
 	self     kafka.BrokerID
 	expected bool
 	leader   string
@@ -127,7 +127,7 @@ type quorumDetector struct {
 	negotiated bool
 }
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (d *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	header, body, err := wire.ParseRequestHeader(frame.Payload)

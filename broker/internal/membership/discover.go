@@ -101,10 +101,10 @@ func (m *Member) findCluster(t *task.Task, addresses []string) (*discoveredClust
 func (m *Member) DiscoveryError() error { return m.discoveryErr }
 
 // listenBeforeQuorum opens the controller listener of a node that has no cluster yet.
-func (m *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
+func (m *Member) listenBeforeQuorum(handler env.ConnHandler) (env.Listener, error) {
 	l := m.Node.Cluster.Controllers
 	listener, err := m.World.Network.Listen(env.Address(l.Address()), env.Options{TLS: m.TLSOf(l.Name),
-		FrameBytesMax: discoveryBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
+		FrameBytesMax: discoveryBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, handler)
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 	}
@@ -164,7 +164,7 @@ func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterRe
 	for kind := int8(1); kind <= 2; kind++ {
 		q := kmsg.NewPtrDescribeClusterRequest()
 		q.Version, q.EndpointType = 1, kind
-		response, err := p.Ask(t, q, t.Now().Plus(discoveryTimeout))
+		response, err := p.Request(t, q, t.Now().Plus(discoveryTimeout))
 		if err != nil {
 			return nil, err
 		}
@@ -189,7 +189,7 @@ func (m *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 			return nil, fmt.Errorf("node.id %d: %w", m.Node.NodeID, errNodeIDInUse)
 		}
 	}
-	response, err := p.Ask(t, DescribeQuorumRequest(), t.Now().Plus(discoveryTimeout))
+	response, err := p.Request(t, DescribeQuorumRequest(), t.Now().Plus(discoveryTimeout))
 	if err != nil {
 		return nil, err
 	}
@@ -232,15 +232,15 @@ type selfDetector struct {
 	seen bool
 }
 
-// Opened implements env.Door.
+// Opened implements env.ConnHandler.
 func (d *selfDetector) Opened(env.Conn) {}
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (d *selfDetector) Received(c env.Conn, frame *env.Frame) {
 	d.seen = d.seen || bytes.Contains(frame.Payload, d.name)
 	frame.Release()
 	c.Close()
 }
 
-// Closed implements env.Door.
+// Closed implements env.ConnHandler.
 func (d *selfDetector) Closed(env.Conn, error) {}

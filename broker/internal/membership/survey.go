@@ -37,11 +37,11 @@ const surveyBackoff = 25 * time.Millisecond
 var errOtherVoters = errors.New("its cluster has a different voter set; correct " +
 	config.QuorumVoters + ", or use --join for a dynamic quorum")
 
-// survey is the state of surveyVoters. It also serves the controller listener (env.Door), where it
+// survey is the state of surveyVoters. It also serves the controller listener (env.ConnHandler), where it
 // recognizes other voters with empty directories by the client ID of their requests, which is sent
 // before authentication.
 type survey struct {
-	dial.SilentDoor
+	dial.SilentHandler
 	// given is the configured cluster ID, if any, and found the ID of the cluster to join.
 	given, found string
 	voters       []*surveyedVoter
@@ -132,12 +132,12 @@ func (m *Member) liveCluster(t *task.Task, s *survey, voter *surveyedVoter, p *p
 			return found, nil
 		}
 	}
-	answer, err := p.Ask(t, clusterIDProbe(found.id), t.Now().Plus(discoveryTimeout))
+	reply, err := p.Request(t, clusterIDProbe(found.id), t.Now().Plus(discoveryTimeout))
 	if err != nil {
 		return nil, err
 	}
 	voter.empty = false
-	response := answer.(*kmsg.FetchResponse)
+	response := reply.(*kmsg.FetchResponse)
 	if code := kafka.ErrorCode(response.ErrorCode); code != kafka.None {
 		return nil, fmt.Errorf("it rejects a request for cluster %s: %w", found.id, code)
 	}
@@ -226,7 +226,7 @@ func emptyClientID(id kafka.BrokerID) string {
 	return fmt.Sprintf("empty-%d-%s", id, randomClusterID)
 }
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (s *survey) Received(c env.Conn, frame *env.Frame) {
 	for _, voter := range s.voters {
 		if bytes.Contains(frame.Payload, []byte(emptyClientID(voter.ID))) {

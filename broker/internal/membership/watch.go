@@ -27,7 +27,7 @@ func (m *Member) watchMembership(t *task.Task) {
 			m.DiskFailed(err) // if the disk is full, the next iteration retries
 		}
 		if displaced {
-			m.Refuse(m.errDisplaced())
+			m.Abort(m.errDisplaced())
 			return
 		}
 	}

@@ -102,7 +102,7 @@ func (c *cleaner) clean(t *task.Task, coord *coordinators.Coordinator, periodic 
 	}
 	scan := machine.BeginScan()
 	deleted := func(id kafka.TopicID) bool { return c.Image.TopicByID(id) == nil }
-	if code := coord.Ask(t, func(coordinator.Machine, coordinator.Moment) coordinator.Decision {
+	if code := coord.Execute(t, func(coordinator.Machine, coordinator.Moment) coordinator.Decision {
 		return machine.RemoveTopics(scan, deleted)
 	}); code != kafka.None {
 		return fmt.Errorf("write tombstones: %w", code)
@@ -123,7 +123,7 @@ func (c *cleaner) prune(t *task.Task, coord *coordinators.Coordinator,
 	if err := hosted.AwaitAcknowledged(t, start, t.Now().Plus(c.timeout())); err != nil {
 		return fmt.Errorf("wait for the high watermark: %w", err)
 	}
-	if code := coord.Ask(t, func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+	if code := coord.Execute(t, func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.SnapshotAll(m, scan)
 	}); code != kafka.None {
 		return fmt.Errorf("write snapshots: %w", code)

@@ -93,9 +93,9 @@ func (m *Manager) TimedTask(t *task.Task, limit *quota.Limit, work func()) {
 	m.Charge(m.BucketOf(limit), int64(spent))
 }
 
-// Beside runs work on a worker thread, and charges its time unless limit is nil.
-func (m *Manager) Beside(t *task.Task, limit *quota.Limit, work func()) {
-	m.TimedTask(t, limit, func() { m.World.Beside(t, work) })
+// OnWorker runs work on a worker thread, and charges its time unless limit is nil.
+func (m *Manager) OnWorker(t *task.Task, limit *quota.Limit, work func()) {
+	m.TimedTask(t, limit, func() { m.World.OnWorker(t, work) })
 }
 
 // quotaReportInterval is how long a shard accumulates small usage before reporting it to the

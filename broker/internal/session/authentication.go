@@ -115,7 +115,7 @@ func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Resul
 	sessionMs int64) {
 	auth, world := s.auth, s.server.World
 	exchange, store, now := auth.exchange, s.server.Image, world.Clock.Wall()
-	world.Beside(t, func() { r = exchange.Step(message, store, now) })
+	world.OnWorker(t, func() { r = exchange.Step(message, store, now) })
 	if r.Identity != nil && auth.identity != nil && r.Identity.Principal != auth.identity.Principal {
 		r = sasl.Result{Failure: &sasl.Failure{Cause: "the client re-authenticated as a different " +
 			"principal",

@@ -153,7 +153,7 @@ func TestLargeReportsWaitForResponseMemory(t *testing.T) {
 func TestOnlyHugeMessagesUseAWorker(t *testing.T) {
 	for groups, want := range map[int]int{10: 0, 5000: 1, 20_000: 2} {
 		s, jobs := newBusyServer(t), 0
-		s.World.Beside = func(_ *task.Task, work func()) {
+		s.World.OnWorker = func(_ *task.Task, work func()) {
 			jobs++
 			work()
 		}

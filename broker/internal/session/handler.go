@@ -48,7 +48,7 @@ func (s *Server) handleAuthorized(t *task.Task, q *Request, handle Handler) kmsg
 	}
 	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
 	guard.Task = t
-	return guard.Answer(q.Body, func() kmsg.Response { return handle(t, q) })
+	return guard.Respond(q.Body, func() kmsg.Response { return handle(t, q) })
 }
 
 // TopicFilter returns a filter for the topics that the caller may describe. Nil allows all.

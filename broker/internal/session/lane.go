@@ -55,8 +55,8 @@ type lane struct {
 	// large is set if the latest response was large. Requests then also wait for response memory.
 	large bool
 	// The first of the waiting requests waits for room, and the others in queue.
-	room  task.Signal
-	queue task.Lock
+	capacity task.Signal
+	queue    task.Lock
 }
 
 func (s *Server) laneOf(key laneKey) *lane {
@@ -71,7 +71,7 @@ func (l *lane) enter(t *task.Task) (generation int) {
 	const reason = "earlier requests of its class"
 	l.queue.Acquire(t, reason)
 	for l.isFull() || (l.large && l.server.responseMemoryFull()) {
-		_ = l.room.Wait(t, t.Now().Plus(lanePollInterval), reason) // a timeout is the next poll
+		_ = l.capacity.Wait(t, t.Now().Plus(lanePollInterval), reason) // a timeout is the next poll
 		if l.isFull() && l.isStalled(t.Now()) {
 			l.running = 0
 			l.generation++
@@ -105,7 +105,7 @@ func (l *lane) leave(generation int, responseBytes int64) {
 	if responseBytes > 0 {
 		l.large = responseBytes >= largeResponseBytes
 	}
-	l.room.Notify()
+	l.capacity.Notify()
 }
 
 // responseMemory is implemented by a network that counts unsent responses; see netio.Shard.

@@ -26,7 +26,7 @@ func (k Ticket) IsLarge(r *RawRequest) bool {
 // OnWorker runs work on a worker thread, and charges its time to a request. If the task is
 // cancelled, the worker may still be reading the frame, so the frame must not be released.
 func (k Ticket) OnWorker(t *task.Task, r *RawRequest, work func()) {
-	k.Session.server.quotas.Beside(t, r.TimeQuota, work)
+	k.Session.server.quotas.OnWorker(t, r.TimeQuota, work)
 }
 
 // decode decodes the request in its task. It returns nil if the request is malformed.

@@ -12,7 +12,7 @@ import (
 	"odradek/core/wire"
 )
 
-// acceptor receives the connections and frames of one listener. It implements env.Door.
+// acceptor receives the connections and frames of one listener. It implements env.ConnHandler.
 type acceptor struct {
 	// subjects is set for an SSL listener.
 	subjects *subjectMapper
@@ -27,7 +27,7 @@ type acceptor struct {
 	encrypted bool
 }
 
-// Opened implements env.Door.
+// Opened implements env.ConnHandler.
 func (a *acceptor) Opened(c env.Conn) {
 	principal, ok := a.principalOf(c)
 	if !ok { //sim:unreached the simulator has no TLS
@@ -61,7 +61,7 @@ func (a *acceptor) Opened(c env.Conn) {
 	}
 }
 
-// Closed implements env.Door.
+// Closed implements env.ConnHandler.
 func (a *acceptor) Closed(c env.Conn, _ error) {
 	if s, ok := c.Attached().(*Session); ok {
 		a.server.sessions.remove(s)
@@ -72,7 +72,7 @@ func (a *acceptor) Closed(c env.Conn, _ error) {
 	}
 }
 
-// Received implements env.Door. It is the entry point of every request.
+// Received implements env.ConnHandler. It is the entry point of every request.
 func (a *acceptor) Received(c env.Conn, frame *env.Frame) {
 	s := c.Attached().(*Session)
 	assert.That(!s.Closed && !s.closing, "a closing connection is paused")

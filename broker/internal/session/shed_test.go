@@ -61,15 +61,15 @@ func TestConnectionsGiveWayToFiles(t *testing.T) {
 }
 
 func TestLeakLosesOnlyItsOwnConnections(t *testing.T) {
-	const room, leaks = 1500, 4000
+	const capacity, leaks = 1500, 4000
 	for _, bound := range []string{"descriptors", "memory"} {
-		s := newCrowdedServer(t, room)
+		s := newCrowdedServer(t, capacity)
 		if bound == "memory" {
 			s.countMax = math.MaxInt
-			s.MemoryBytes = room * connectionBytes * connectionMemoryDivisor
+			s.MemoryBytes = capacity * connectionBytes * connectionMemoryDivisor
 		}
 		scans := 0
-		s.World.Beside = func(t *task.Task, work func()) {
+		s.World.OnWorker = func(t *task.Task, work func()) {
 			scans++
 			work()
 			t.Yield()
@@ -83,10 +83,10 @@ func TestLeakLosesOnlyItsOwnConnections(t *testing.T) {
 		}
 		all := slices.Concat(others, leaked)
 		open := len(slices.DeleteFunc(slices.Clone(all), wasShed))
-		if open > room || open < room-room/shedDivisor-1 || int(s.shedder.closed) != len(all)-open {
+		if open > capacity || open < capacity-capacity/shedDivisor-1 || int(s.shedder.closed) != len(all)-open {
 			t.Errorf("%s: %d connections are open, and %d count as shed", bound, open, s.shedder.closed)
 		}
-		if scans > leaks*shedDivisor/room {
+		if scans > leaks*shedDivisor/capacity {
 			t.Errorf("%s: %d scans", bound, scans)
 		}
 		for _, c := range all {

@@ -17,7 +17,7 @@ func (q *Request) UncreatableTopics(topics []kmsg.CreateTopicsRequestTopic) (nam
 	// The result then lists only the topics that the guard denied.
 	probe := &kmsg.CreateTopicsRequest{Topics: slices.Clone(topics)}
 	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
-	response := guard.Answer(probe, probe.ResponseKind)
+	response := guard.Respond(probe, probe.ResponseKind)
 	for _, topic := range response.(*kmsg.CreateTopicsResponse).Topics {
 		names = append(names, topic.Topic)
 	}

@@ -52,7 +52,7 @@ func (k *Keeper) Restore(t *task.Task) {
 	if stored.Inferred {
 		source = walltime.Inferred
 	}
-	k.judge = walltime.NewJudge(walltime.OriginOf(stored.Time, t.Now()), source)
+	k.arbiter = walltime.NewArbiter(walltime.OriginOf(stored.Time, t.Now()), source)
 	k.Clock.Gaps = stored.Gaps
 	k.publish()
 }
@@ -72,7 +72,7 @@ func (k *Keeper) load(t *task.Task) (stored record, err error) {
 
 func (k *Keeper) saveIfDue() {
 	now := k.Clock.Now()
-	if now < k.file.dueAt || k.file.saving || k.judge.Source() == walltime.NoSource {
+	if now < k.file.dueAt || k.file.saving || k.arbiter.Source() == walltime.NoSource {
 		return
 	}
 	if k.Stopping || k.DiskError != nil || k.store.Metadata.State() != 0 {
@@ -91,8 +91,8 @@ func (k *Keeper) saveIfDue() {
 }
 
 func (k *Keeper) save(t *task.Task) error {
-	text, err := json.Marshal(record{Time: k.judge.Verdict().Baseline.At(t.Now()),
-		Inferred: k.judge.Source() == walltime.Inferred, Gaps: k.Clock.Gaps,
+	text, err := json.Marshal(record{Time: k.arbiter.Verdict().Baseline.At(t.Now()),
+		Inferred: k.arbiter.Source() == walltime.Inferred, Gaps: k.Clock.Gaps,
 		Checksum: textsum.Placeholder})
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func (k *Keeper) addReports(poll *walltime.Poll) {
 		func(r brokerReport) bool { return k.Clock.Now().Since(r.last) > reportLifetime })
 	for _, r := range k.reports {
 		if r.last.Since(r.first) >= reportSpanMin {
-			poll.Asked++
+			poll.Requests++
 			poll.Readings = append(poll.Readings, r.reading)
 		}
 	}

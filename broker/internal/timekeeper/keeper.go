@@ -33,7 +33,7 @@ type Keeper struct {
 	dialer *dial.Dialer
 	// quorum is nil on a standalone node.
 	quorum    *quorum.Quorum
-	judge     *walltime.Judge
+	arbiter   *walltime.Arbiter
 	witnesses []*witness
 	reports   []brokerReport
 	responded task.Signal
@@ -48,17 +48,17 @@ type Keeper struct {
 // New returns the Keeper of a shard, and suspends deletion until its first verdict.
 func New(ctx *shard.Context, store *storage.Store, dialer *dial.Dialer) *Keeper {
 	k := &Keeper{Context: ctx, store: store, dialer: dialer,
-		judge:      walltime.NewJudge(0, walltime.NoSource),
+		arbiter:    walltime.NewArbiter(0, walltime.NoSource),
 		publishing: make([]bool, ctx.World.Shards.Count())}
 	k.shards = shard.Register(ctx, k)
-	k.Clock.Verdict = k.judge.Verdict()
+	k.Clock.Verdict = k.arbiter.Verdict()
 	return k
 }
 
 // InferFrom takes the time of the last metadata record as the baseline, if Restore has found none.
 func (k *Keeper) InferFrom(timestamp kafka.Timestamp) {
-	if k.judge.Source() == walltime.NoSource && timestamp > 0 {
-		k.judge = walltime.NewJudge(k.Clock.OriginOf(timestamp), walltime.Inferred)
+	if k.arbiter.Source() == walltime.NoSource && timestamp > 0 {
+		k.arbiter = walltime.NewArbiter(k.Clock.OriginOf(timestamp), walltime.Inferred)
 		k.publish()
 	}
 }
@@ -93,13 +93,13 @@ func (k *Keeper) check(t *task.Task) {
 	k.chooseWitnesses()
 	poll := k.poll(t)
 	k.chooseWitnesses()
-	if len(k.witnesses) > poll.Asked { // brokers stand in for voters that have sent no clock
+	if len(k.witnesses) > poll.Requests { // brokers stand in for voters that have sent no clock
 		poll = k.poll(t)
 	}
 	k.addReports(&poll)
-	source := k.judge.Source()
-	change := k.judge.Check(t.Now(), k.Clock.System(), &poll, k.probation())
-	k.Clock.Verdict = k.judge.Verdict()
+	source := k.arbiter.Source()
+	change := k.arbiter.Check(t.Now(), k.Clock.System(), &poll, k.probation())
+	k.Clock.Verdict = k.arbiter.Verdict()
 	if change.Sponsor != nil {
 		k.Clock.Gaps = change.Sponsor.Gaps
 	}
@@ -107,7 +107,7 @@ func (k *Keeper) check(t *task.Task) {
 		k.Clock.Gaps = k.Clock.Gaps.After(change.StepMs, k.Clock.Wall())
 		k.reportStep(change.StepMs)
 	}
-	if change.StepMs != 0 || k.judge.Source() != source {
+	if change.StepMs != 0 || k.arbiter.Source() != source {
 		k.file.dueAt = t.Now()
 	}
 	k.publish()
@@ -126,7 +126,7 @@ const publishTask = "publish the clock"
 
 // publish passes the verdict to all shards. It does not wait, because a shard may be blocked.
 func (k *Keeper) publish() {
-	k.Clock.Verdict = k.judge.Verdict()
+	k.Clock.Verdict = k.arbiter.Verdict()
 	k.version++
 	for i := 1; i < len(k.publishing); i++ {
 		if k.publishing[i] {
@@ -145,7 +145,7 @@ func (k *Keeper) publish() {
 
 // update returns a function that installs the current verdict on any shard.
 func (k *Keeper) update() func(*task.Task, *Keeper) {
-	verdict := k.judge.Verdict()
+	verdict := k.arbiter.Verdict()
 	gaps := k.Clock.Gaps
 	sent := k.Clock.Now()
 	return func(t *task.Task, other *Keeper) {

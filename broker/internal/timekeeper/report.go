@@ -34,12 +34,12 @@ type logState struct {
 }
 
 func (k *Keeper) reportStatus() {
-	status := k.judge.Verdict().Status
+	status := k.arbiter.Verdict().Status
 	now := k.Clock.Now()
-	if status != k.log.status || k.judge.ProbationStart() != k.log.probationStart {
+	if status != k.log.status || k.arbiter.ProbationStart() != k.log.probationStart {
 		k.World.Trace.Event("clock status", status.String(), 0, 0)
 		k.log.status = status
-		k.log.probationStart = k.judge.ProbationStart()
+		k.log.probationStart = k.arbiter.ProbationStart()
 		k.log.dueAt = now
 		if status == walltime.Unconfirmed {
 			k.log.dueAt = now.Plus(unconfirmedGrace)
@@ -54,7 +54,7 @@ func (k *Keeper) reportStatus() {
 
 // reportDrift warns once if another node's clock holds back expiry.
 func (k *Keeper) reportDrift() {
-	verdict := k.judge.Verdict()
+	verdict := k.arbiter.Verdict()
 	lead := duration(int64(k.Clock.System() - verdict.Earliest))
 	isOtherEarlier := !verdict.Earliest.Matches(verdict.Baseline)
 	switch {
@@ -71,7 +71,7 @@ func (k *Keeper) reportDrift() {
 
 func (k *Keeper) logStatus(status walltime.Status) {
 	log := k.World.Log
-	offset := duration(k.judge.ErrorMs(k.Clock.System()))
+	offset := duration(k.arbiter.ErrorMs(k.Clock.System()))
 	switch status {
 	case walltime.Trusted:
 		if k.log.warned {
@@ -81,9 +81,9 @@ func (k *Keeper) logStatus(status walltime.Status) {
 		log.Warn("too few nodes have confirmed the system clock"+suspended,
 			"remedy", "start a majority of the voters and check that this node can reach them")
 	case walltime.Probation:
-		left := k.probation() - k.Clock.Now().Since(k.judge.ProbationStart())
+		left := k.probation() - k.Clock.Now().Since(k.arbiter.ProbationStart())
 		report := log.Warn
-		if k.judge.Source() != walltime.Observed && offset > 0 && offset <= ordinaryDowntime {
+		if k.arbiter.Source() != walltime.Observed && offset > 0 && offset <= ordinaryDowntime {
 			report = log.Info
 		}
 		report("the node was off or asleep, or the system clock has jumped"+suspended,
@@ -140,6 +140,6 @@ func (k *Keeper) AddMetrics(into *stats.Snapshot) {
 	status := k.Clock.Status()
 	into.Add(stats.One(status != walltime.Trusted), "odradek_clock_deletion_suspended")
 	into.Add(stats.One(status.Disagrees()), "odradek_clock_disagrees")
-	into.Add(k.judge.ErrorMs(k.Clock.System())/1000, "odradek_clock_offset_seconds")
+	into.Add(k.arbiter.ErrorMs(k.Clock.System())/1000, "odradek_clock_offset_seconds")
 	into.Add(k.steps, "odradek_clock_steps_total")
 }

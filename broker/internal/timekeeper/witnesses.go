@@ -51,7 +51,7 @@ func (k *Keeper) Respond(t *task.Task, request, response *kmsg.Tags) {
 }
 
 func (k *Keeper) encodeReading() []byte {
-	reading := k.judge.Reading(k.Clock.System())
+	reading := k.arbiter.Reading(k.Clock.System())
 	reading.Gaps = k.Clock.Gaps
 	return reading.Encode(k.Clock.Now())
 }
@@ -59,7 +59,7 @@ func (k *Keeper) encodeReading() []byte {
 // poll requests the witnesses' clocks. A node whose clock is in doubt waits only until a majority
 // confirms it. A trusted one waits for all responses, because any may have the earliest clock.
 func (k *Keeper) poll(t *task.Task) walltime.Poll {
-	poll := &walltime.Poll{Asked: len(k.witnesses)}
+	poll := &walltime.Poll{Requests: len(k.witnesses)}
 	deadline := t.Now().Plus(pollTimeout)
 	pending := 0
 	for _, w := range k.witnesses {
@@ -69,7 +69,7 @@ func (k *Keeper) poll(t *task.Task) walltime.Poll {
 		w.busy = true
 		pending++
 		k.World.Loop.Spawn("poll a clock", func(t *task.Task) {
-			k.ask(t, w, poll, deadline)
+			k.query(t, w, poll, deadline)
 			w.busy = false
 			pending--
 			k.responded.Broadcast()
@@ -84,14 +84,14 @@ func (k *Keeper) poll(t *task.Task) walltime.Poll {
 	return *poll
 }
 
-// ask adds the witness's response to a poll.
-func (k *Keeper) ask(t *task.Task, w *witness, poll *walltime.Poll, deadline kafka.Instant) {
+// query adds the witness's response to a poll.
+func (k *Keeper) query(t *task.Task, w *witness, poll *walltime.Poll, deadline kafka.Instant) {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.Version = 3
 	q.ClientSoftwareName = peer.SoftwareName
 	q.ClientSoftwareVersion = "peer"
 	q.UnknownTags.Set(wiretag.Clock, nil)
-	response, _ := w.peer.Ask(t, q, deadline) // the Peer logs failures
+	response, _ := w.peer.Request(t, q, deadline) // the Peer logs failures
 	defer w.peer.Recycle()
 	w.disagrees = false
 	r, _ := response.(*kmsg.ApiVersionsResponse)

@@ -124,7 +124,7 @@ func (l losses) addRemote(ctx context.Context, query admin.OffsetQuery, logs *ad
 	uploaded := query.List(ctx, admin.AssignmentOf(replicated), kafka.LatestTieredTimestamp)
 	starts.Each(func(local kadm.ListedOffset) {
 		log, end := logs.Of(local.Topic, local.Partition), local.Offset
-		if last, asked := uploaded.Lookup(local.Topic, local.Partition); asked {
+		if last, requested := uploaded.Lookup(local.Topic, local.Partition); requested {
 			end = highestLocalStart(log, end, last, future[local.Topic])
 		}
 		if local.Err == nil && end > max(log.Start, l[local.Topic][local.Partition].end) {

@@ -73,7 +73,7 @@ func (p *Plan) reportACLs(t *task.Task) error {
 	if len(stored.ACLs) > 0 {
 		p.Risks = append(p.Risks, fmt.Sprintf("the cluster of generation %d had ACLs, and a restore by "+
 			"name restores none; create them first, or pass --all", generation))
-	} else if tiered.IsDamage(err) {
+	} else if tiered.IsCorruption(err) {
 		p.Risks = append(p.Risks, fmt.Sprintf("the cluster of generation %d may have had ACLs, and a "+
 			"restore by name restores none, so the records may be unprotected; create them first. Its "+
 			"metadata backup is unreadable: %v", generation, err))

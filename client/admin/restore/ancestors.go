@@ -27,7 +27,7 @@ func (topic *Topic) ancestors(found *journal) []ancestry.Ancestor {
 // updateAncestor sets the latest ancestor from what is known of the partitions.
 func (topic *Topic) updateAncestor() {
 	last := &topic.journal.Ancestors[len(topic.journal.Ancestors)-1]
-	last.Damaged = last.Damaged || topic.damaged
+	last.HasLoss = last.HasLoss || topic.hasLoss
 	last.Ends = nil
 	for _, partition := range topic.Partitions {
 		last.Ends = append(last.Ends, int64(partition.End))

@@ -143,7 +143,7 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 			return nil, wrap(err, "rebuild the manifest of partition %d", partition)
 		}
 	} else if err != nil {
-		return nil, errDamaged(partition, err)
+		return nil, errCorrupt(partition, err)
 	}
 	// A rehearsal does not stop the store's owner from purging the topic.
 	if !rebuilt && m.End == 0 && topic.Partitions[partition].End > 0 {
@@ -155,7 +155,7 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	gaps, err := b.Gaps(t, m)
 	// A compacted log starts at 0, unless its first segment was lost together with its manifest.
 	lacksStart := rebuilt && topic.compacted && m.Start > 0
-	topic.damaged = topic.damaged || len(gaps) > 0 || lacksStart
+	topic.hasLoss = topic.hasLoss || len(gaps) > 0 || lacksStart
 	return m, err
 }
 

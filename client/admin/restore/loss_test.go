@@ -252,7 +252,7 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	suite.NoError(s, err)
 	s.expectText(plan.Risks, "LACKS at least the offsets 1 to 1")
 	s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
-	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, Damaged: true})
+	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, HasLoss: true})
 	s.expect("events", 0, "0:a", "2:c", "3:d")
 
 	// The lost cluster had accepted the loss.
@@ -262,7 +262,7 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 		return c.Bucket.Rebuild(t, id, false, c.Now())
 	}))
 	s.restore(named("events"))
-	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, Damaged: true})
+	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, HasLoss: true})
 
 	s = start(t, old.store)
 	s.remove(directory + "*.page")

@@ -88,8 +88,8 @@ type mirrors struct {
 	tables     map[string]*offsetTable
 	queues     *queueTable
 	// uploaded is the time of the last upload, and damage the first lost object.
-	uploaded kafka.Timestamp
-	damage   error
+	uploaded   kafka.Timestamp
+	corruption error
 }
 
 // readOffsets sets the offsets and queues in the journals of a generation's topics.
@@ -104,9 +104,9 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 	if err := p.readMirror(t, m, kafka.ShareGroupStateTopic, m.queues.replayState); err != nil {
 		return wrap(err, "read the progress of queues")
 	}
-	if m.damage != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
-		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, m.damage)
-		m.damage = nil
+	if m.corruption != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
+		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, m.corruption)
+		m.corruption = nil
 	}
 	found := p.mirrorOf(kafka.ConsumerOffsetsTopic, generation) != nil
 	var stored []*Topic
@@ -118,9 +118,9 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		}
 		stored = append(stored, topic)
 		found = found || len(topic.journal.Offsets) > 0
-		if m.damage != nil {
+		if m.corruption != nil {
 			topic.Err = fmt.Errorf("read its committed offsets: %w; recover the object, or pass "+
-				"--accept-loss to restore the offsets that remain", m.damage)
+				"--accept-loss to restore the offsets that remain", m.corruption)
 		}
 	}
 	if !found && len(stored) > 0 && !p.options.SkipOffsets {
@@ -171,8 +171,8 @@ type replayer func(key, value []byte) error
 func (p *Plan) readMirror(t *task.Task, all *mirrors, name string, apply replayer) error {
 	d := p.mirrorOf(name, all.generation)
 	if d == nil {
-		damage, err := p.checkMirror(t, name, all.generation)
-		all.damage = cmp.Or(all.damage, damage)
+		corruption, err := p.checkMirror(t, name, all.generation)
+		all.corruption = cmp.Or(all.corruption, corruption)
 		return err
 	}
 	partitions, err := tiered.Partitions(t, p.client.Bucket, *d)
@@ -196,7 +196,7 @@ func (p *Plan) readMirror(t *task.Task, all *mirrors, name string, apply replaye
 			m = next
 		}
 		if isLost(err) {
-			all.damage = cmp.Or(all.damage, err)
+			all.corruption = cmp.Or(all.corruption, err)
 			return nil
 		}
 		return err

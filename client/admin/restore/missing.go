@@ -74,12 +74,12 @@ func (p *Plan) reportMissing(topic remote.TieredTopic, generation int64, outdate
 
 // checkMirror returns the damage if a generation that seems to have no mirror had or may have had
 // one.
-func (p *Plan) checkMirror(t *task.Task, name string, generation int64) (damage, _ error) {
+func (p *Plan) checkMirror(t *task.Task, name string, generation int64) (corruption, _ error) {
 	if name == kafka.ConsumerOffsetsTopic {
-		damage = p.checkSuspects(generation)
+		corruption = p.checkSuspects(generation)
 	}
-	if damage != nil || !slices.Contains(p.earlierBackups(), generation) {
-		return damage, nil
+	if corruption != nil || !slices.Contains(p.earlierBackups(), generation) {
+		return corruption, nil
 	}
 	stored, err := p.client.Bucket.Backup(t, generation)
 	if err != nil && !isLost(err) {
@@ -118,11 +118,11 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 			topic.Name, err))
 		return nil
 	case err != nil:
-		return errDamaged(m.Partition, err)
+		return errCorrupt(m.Partition, err)
 	case missing != nil && m.Mirror && !p.options.AcceptLoss: // its leader needs every segment
-		return errDamaged(m.Partition, wrap(env.ErrNotExist, "read %s", m.Key(missing.Name)))
+		return errCorrupt(m.Partition, wrap(env.ErrNotExist, "read %s", m.Key(missing.Name)))
 	case missing != nil && (missing.End < m.End || !needsLastSegment(m)):
-		topic.damaged = true
+		topic.hasLoss = true
 		p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LACKS at least the offsets %d "+
 			"to %d, because %s is lost. Consumers pass them only after a restore with --accept-loss; "+
 			"see `odradek remote verify`", m.Partition, topic.Name,
@@ -148,7 +148,7 @@ func (p *Plan) findMissing(t *task.Task, topic *Topic, m *remote.Manifest) (
 	})
 	err := b.Walk(t, m, m.Start, func(e remote.Entry) remote.Step {
 		if e.IsGap() && e.End > m.RestoredEnd {
-			topic.damaged = true
+			topic.hasLoss = true
 		}
 		if failed != nil {
 			return remote.Stop

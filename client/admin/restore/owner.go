@@ -100,7 +100,7 @@ func (c *Client) readOwner(t *task.Task) (remote.Owner, error) {
 }
 
 // isLost reports whether an error means that an object's contents are gone.
-func isLost(err error) bool { return tiered.IsDamage(err) && !errors.Is(err, remote.ErrFormat) }
+func isLost(err error) bool { return tiered.IsCorruption(err) && !errors.Is(err, remote.ErrFormat) }
 
 // identity is what a cluster responds to an owner's witnesses.
 type identity struct {

@@ -104,7 +104,7 @@ func (table *queueTable) read(key record.Key) (q queuePartition, exists bool) {
 	request := &sharestate.Request{Operation: sharestate.Operation{API: kmsg.ReadShareGroupState,
 		Key: key, LeaderEpoch: math.MaxInt32}}
 	decision, _ := table.states.Handle(coordinator.Moment{}, []coordinator.Request{{Body: request}})
-	outcome := decision.Answers[0].Response.(*sharestate.Response).Outcome
+	outcome := decision.Responses[0].Response.(*sharestate.Response).Outcome
 	if outcome.Code != kafka.None {
 		return queuePartition{Start: kafka.NoOffset}, false
 	}

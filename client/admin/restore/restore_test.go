@@ -477,16 +477,16 @@ func TestLaterRunKeepsNewerCommits(t *testing.T) {
 	s.expectOffsets("g")
 }
 
-func TestDamage(t *testing.T) {
+func TestCorruption(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
 	store, id := lostCluster(t)
 	manifest := remote.ManifestKey(kafka.TopicPartition{Topic: id})
 	corrupt := func(path string) error { return os.WriteFile(path, []byte("garbage"), 0o600) }
-	for name, damage := range map[string]func(string) error{"lost": os.Remove, "corrupt": corrupt} {
+	for name, corruption := range map[string]func(string) error{"lost": os.Remove, "corrupt": corrupt} {
 		t.Run(name+" manifest", func(t *testing.T) {
 			s := start(t, copyStore(t, store))
-			suite.NoError(s, damage(s.path(manifest)))
+			suite.NoError(s, corruption(s.path(manifest)))
 			s.expectRejected(named("events"), "partition 0", "--accept-loss")
 			plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
 			if p := plan.Topics[0].Partitions[0]; !p.Rebuilt || p.End != 3 ||

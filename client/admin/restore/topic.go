@@ -36,8 +36,8 @@ type Topic struct {
 	configs           map[string]string
 	replicas          int16
 	compacted         bool
-	// damaged is set if records below the restored end are lost.
-	damaged bool
+	// hasLoss is set if records below the restored end are lost.
+	hasLoss bool
 	// untiered is set if the topic has no directory; see untiered.go.
 	untiered bool
 	// replaces, unless zero, is the ID of its placeholder.
@@ -227,7 +227,7 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 				d.Topic.ID, d.Topic.Generation = m.Topic, m.Writer.Generation // they select the offsets
 			}
 		case !p.options.AcceptLoss || !isLost(partition.Err):
-			return nil, errDamaged(i, partition.Err)
+			return nil, errCorrupt(i, partition.Err)
 		default:
 			topic.Partitions[i].Rebuilt = true
 			p.Risks = append(p.Risks, fmt.Sprintf("the manifest of partition %d of topic %s is rebuilt "+
@@ -281,7 +281,7 @@ func (p *Plan) checkLastSegment(t *task.Task, topic *Topic, m *remote.Manifest) 
 	if err == nil {
 		return nil
 	} else if !p.options.AcceptLoss || !isLost(err) {
-		return errDamaged(m.Partition, err)
+		return errCorrupt(m.Partition, err)
 	}
 	p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LOSES at least the offsets %d to "+
 		"%d: %v", m.Partition, topic.Name, last.Base, last.End-1, err))
@@ -291,7 +291,7 @@ func (p *Plan) checkLastSegment(t *task.Task, topic *Topic, m *remote.Manifest) 
 // partitionGapsMax bounds the partitions that neither the topic object nor a listing shows.
 const partitionGapsMax = 10_000
 
-func errDamaged(partition kafka.Partition, err error) error {
+func errCorrupt(partition kafka.Partition, err error) error {
 	if !isLost(err) {
 		return wrap(err, "partition %d", partition)
 	}

@@ -42,8 +42,8 @@ func (d Directory) String() string {
 	return fmt.Sprintf("topic %s (ID %v)", d.Topic.Name, d.ID())
 }
 
-// IsDamage reports whether an error describes an object, instead of a failure to access the store.
-func IsDamage(err error) bool {
+// IsCorruption reports whether an error describes an object, instead of a failure to access the store.
+func IsCorruption(err error) bool {
 	return errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrTooLarge) ||
 		errors.Is(err, remote.ErrCorrupt) || errors.Is(err, remote.ErrFormat) ||
 		errors.Is(err, remote.ErrManifestLost) || errors.Is(err, ErrDirectoryLost)
@@ -93,7 +93,7 @@ func (d *Directory) read(t *task.Task, b *remote.Bucket) error {
 			*d = Directory{}
 		}
 		return err
-	case IsDamage(err):
+	case IsCorruption(err):
 		d.Topic.Version, d.Err = topic.Version, err
 	default:
 		return err
@@ -106,7 +106,7 @@ type Partition struct {
 	ID kafka.TopicPartition
 	// Manifest is nil if Err is set. It is empty and not stored if nothing was uploaded.
 	Manifest *remote.Manifest
-	// Err satisfies IsDamage.
+	// Err satisfies IsCorruption.
 	Err error
 }
 
@@ -134,7 +134,7 @@ func Partitions(t *task.Task, b *remote.Bucket, d Directory) ([]Partition, error
 	slices.SortFunc(all, func(a, b Partition) int { return a.ID.Compare(b.ID) })
 	return all, Each(t, len(all), readsMax, func(t *task.Task, i int) (err error) {
 		p := &all[i]
-		if p.Manifest, err = b.ManifestOrNew(t, p.ID); IsDamage(err) {
+		if p.Manifest, err = b.ManifestOrNew(t, p.ID); IsCorruption(err) {
 			p.Err, err = err, nil
 		}
 		return err

@@ -118,13 +118,13 @@ func (r *Reader) download(t *task.Task, m *remote.Manifest, d *Downloaded) (
 				}
 				return current, err
 			}
-			if r.beside(t, func() { err = w.add(&p) }); err != nil {
+			if r.onWorker(t, func() { err = w.add(&p) }); err != nil {
 				return nil, err
 			}
 			from = p.End
 		}
 	}
-	if r.beside(t, func() { err = w.commit() }); err == nil {
+	if r.onWorker(t, func() { err = w.commit() }); err == nil {
 		d.Receipt = w.receipt
 	}
 	return nil, err

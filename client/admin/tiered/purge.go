@@ -86,7 +86,7 @@ func markPurging(t *task.Task, b *remote.Bucket, d Directory, progress func(obje
 			return errors.Join(swapErr, err)
 		}
 		now, err := b.Topic(t, d.Prefix)
-		if err != nil && !IsDamage(err) {
+		if err != nil && !IsCorruption(err) {
 			return err
 		}
 		if now.Version != topic.Version {

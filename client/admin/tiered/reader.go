@@ -65,7 +65,7 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 			p.segment, p.err = r.Bucket.Download(t, m, p.Entry, nil)
 		}
 		if p.err == nil {
-			r.beside(t, func() { p.err = p.check(m) })
+			r.onWorker(t, func() { p.err = p.check(m) })
 		}
 		if p.err != nil && !isUnreadable(p.err) {
 			return p.err
@@ -78,13 +78,13 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 }
 
 // isUnreadable reports whether an error concerns only one object.
-func isUnreadable(err error) bool { return IsDamage(err) || errors.Is(err, env.ErrArchived) }
+func isUnreadable(err error) bool { return IsCorruption(err) || errors.Is(err, env.ErrArchived) }
 
-func (r *Reader) beside(t *task.Task, work func()) {
-	if r.Bucket.Beside == nil {
+func (r *Reader) onWorker(t *task.Task, work func()) {
+	if r.Bucket.OnWorker == nil {
 		work()
 	} else {
-		r.Bucket.Beside(t, work)
+		r.Bucket.OnWorker(t, work)
 	}
 }
 

@@ -143,18 +143,18 @@ func (p *RepairPlan) splice(t *task.Task, one patch) error {
 }
 
 func (p *RepairPlan) commitSteps(t *task.Task, next *remote.Manifest, steps []RepairStep,
-	damaged remote.Entry) error {
+	corrupt remote.Entry) error {
 	bucket := p.Client.Bucket
-	if damaged.Level > 0 {
-		damaged.Writer = remote.Writer{} // that of a page may be later than those of its segments
-	} else if _, err := bucket.Download(t, next, damaged, nil); err == nil {
+	if corrupt.Level > 0 {
+		corrupt.Writer = remote.Writer{} // that of a page may be later than those of its segments
+	} else if _, err := bucket.Download(t, next, corrupt, nil); err == nil {
 		return errOutdated // the object was put back
-	} else if !IsDamage(err) {
+	} else if !IsCorruption(err) {
 		return err
 	}
 	var run []remote.Entry
 	for _, s := range steps {
-		uploads, err := p.store(t, next, s, damaged)
+		uploads, err := p.store(t, next, s, corrupt)
 		if err != nil {
 			return err
 		}

@@ -71,7 +71,7 @@ func (p *RepairPartition) PlanRecovery(t *task.Task) (*Recovery, error) {
 		return nil, fmt.Errorf("recover %v: %w", p, err)
 	}
 	m, err := p.Client.Bucket.ManifestOrNew(t, p.ID)
-	if IsDamage(err) {
+	if IsCorruption(err) {
 		err = fmt.Errorf("%w; first run `odradek remote repair %s`", err, p.Topic)
 	}
 	if err != nil {

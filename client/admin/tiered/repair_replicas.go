@@ -38,7 +38,7 @@ func (p *RepairPlan) read(t *task.Task, offset, end kafka.Offset) (fetched, erro
 			p.Down = append(p.Down, broker)
 			continue
 		}
-		if f := p.cut(result, offset, end); f.next > 0 {
+		if f := p.intactPrefix(result, offset, end); f.next > 0 {
 			p.Running = slices.Insert(p.Running, 0, broker) // it probably has the next ones too
 			return f, nil
 		}
@@ -76,8 +76,8 @@ func (p *RepairPartition) hasWorkingDisk(t *task.Task, broker kafka.BrokerID) bo
 	return false
 }
 
-// cut returns the leading intact batches of a response that are below an offset.
-func (p *RepairPlan) cut(result kmsg.FetchResponseTopicPartition, offset, end kafka.Offset) (
+// intactPrefix returns the leading intact batches of a response that are below an offset.
+func (p *RepairPlan) intactPrefix(result kmsg.FetchResponseTopicPartition, offset, end kafka.Offset) (
 	f fetched) {
 	f.aborted = result.AbortedTransactions
 	for rest := result.RecordBatches; offset < end; offset = f.next {

@@ -138,7 +138,7 @@ func (f *fixture) key(part string) string {
 	return keys[slices.IndexFunc(keys, func(key string) bool { return strings.Contains(key, part) })]
 }
 
-func TestVerifyReportsEachDamagedRange(t *testing.T) {
+func TestVerifyReportsEachCorruptRange(t *testing.T) {
 	run(t, func(f *fixture) {
 		m := f.commit(nil, segments(0, 40)...)
 		f.expect(f.verify(), "40 intact")

@@ -53,7 +53,7 @@ func (v *Verdict) Cover(logStart, localStart kafka.Offset) {
 // Fault is a range of offsets [Base, End) that cannot be read. Both are NoOffset for the manifest.
 type Fault struct {
 	Base, End kafka.Offset
-	// Err names the object, and satisfies IsDamage unless it is ErrUncovered or env.ErrArchived.
+	// Err names the object, and satisfies IsCorruption unless it is ErrUncovered or env.ErrArchived.
 	Err error
 	// Object is the segment or page, or zero if the manifest has none for the range.
 	Object remote.Entry

@@ -40,10 +40,10 @@ func TestUnrelatedBrokerDoesNotBlockCalls(t *testing.T) {
 		},
 	}
 	for name, call := range all {
-		for fault, refuses := range map[string]bool{"silent": false, "refusing": true} {
+		for fault, rejects := range map[string]bool{"silent": false, "refusing": true} {
 			t.Run(name+"/"+fault, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					if wait := longestCall(t, refuses, call); wait > time.Second {
+					if wait := longestCall(t, rejects, call); wait > time.Second {
 						t.Errorf("a call took %v", wait)
 					}
 				})
@@ -53,15 +53,15 @@ func TestUnrelatedBrokerDoesNotBlockCalls(t *testing.T) {
 }
 
 // longestCall repeats a call before and after the failure of broker 3.
-func longestCall(t *testing.T, refuses bool, call func(*Gateway) error) (longest time.Duration) {
+func longestCall(t *testing.T, rejects bool, call func(*Gateway) error) (longest time.Duration) {
 	var failed atomic.Bool
 	dial := func(_ context.Context, _, address string) (net.Conn, error) {
 		down := func() bool { return address == "b:3" && failed.Load() }
-		if refuses && down() {
+		if rejects && down() {
 			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 		}
 		client, server := net.Pipe()
-		go serveFake(server, down, refuses)
+		go serveFake(server, down, rejects)
 		return client, nil
 	}
 	g, err := New(t.Context(), slog.New(slog.DiscardHandler),
@@ -79,11 +79,11 @@ func longestCall(t *testing.T, refuses bool, call func(*Gateway) error) (longest
 }
 
 // serveFake responds to requests. While it is down, it ignores them or closes the connection.
-func serveFake(conn net.Conn, down func() bool, refuses bool) {
+func serveFake(conn net.Conn, down func() bool, rejects bool) {
 	defer conn.Close()
 	for size := uint32(0); binary.Read(conn, binary.BigEndian, &size) == nil; {
 		request := make([]byte, size)
-		if _, err := io.ReadFull(conn, request); err != nil || (refuses && down()) {
+		if _, err := io.ReadFull(conn, request); err != nil || (rejects && down()) {
 			return
 		}
 		if down() {

@@ -35,8 +35,8 @@ type group struct {
 	contact    time.Time // when the coordinator last responded
 	reclaims   int
 	fencedAt   time.Time
-	// cutOff is set while the coordinator is unreachable and probe has therefore stopped the tasks.
-	cutOff bool
+	// isolated is set while the coordinator is unreachable and probe has therefore stopped the tasks.
+	isolated bool
 }
 
 func (g *group) has(memberID string) bool {
@@ -96,7 +96,7 @@ func (h *Herder) join() error {
 		return fmt.Errorf("worker %q: %w", h.config.WorkerID, err)
 	}
 	g.generation, g.leader, g.members = a.Generation, a.Leader, nil
-	g.contact, g.cutOff, h.view.changed = h.gateway.Now(), false, true
+	g.contact, g.isolated, h.view.changed = h.gateway.Now(), false, true
 	if json.Unmarshal(a.Data, &g.members) != nil || !g.has(a.Generation.MemberID) {
 		g.rejoins++ // a restarted static member got the old list: force a rebalance
 		return nil
@@ -116,11 +116,11 @@ func (h *Herder) probe() error {
 	}
 	_, err := h.gateway.FetchOffsets(g.name, []gateway.TopicPartition{h.view.statusPartition()})
 	if err == nil {
-		g.contact, g.cutOff = h.gateway.Now(), false
-	} else if gateway.Retriable(err) && !g.cutOff && h.gateway.Now().Sub(g.contact) > session {
+		g.contact, g.isolated = h.gateway.Now(), false
+	} else if gateway.Retriable(err) && !g.isolated && h.gateway.Now().Sub(g.contact) > session {
 		h.config.Logger.Warn("tasks stop until the group coordinator is reachable; check the "+
 			"network and the brokers", "error", err)
-		g.cutOff = true
+		g.isolated = true
 		h.stopTasks()
 	}
 	return err

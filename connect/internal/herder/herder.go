@@ -127,7 +127,7 @@ func (h *Herder) Close() {
 	h.observe()
 	// Delete the tasks' statuses, so that a successor knows that they have exited. This is needed only
 	// with Config.Only: in a group, the rebalance shows it.
-	if h.producer != nil && h.config.Only != "" && !h.group.cutOff {
+	if h.producer != nil && h.config.Only != "" && !h.group.isolated {
 		_, _ = h.write(records) // if this fails, the successor waits for handoffTimeout
 	}
 	if h.producer != nil {

@@ -108,7 +108,7 @@ func concernsRestore(err error) bool {
 // awaitRestore stops all work, and returns ErrRestored once the topics can be loaded again.
 func (h *Herder) awaitRestore(cause error) error {
 	h.stopTasks()
-	h.group.cutOff = true // also keeps Close from writing statuses
+	h.group.isolated = true // also keeps Close from writing statuses
 	if h.group.member != nil {
 		h.group.member.Leave()
 		h.group.member = nil

@@ -54,7 +54,7 @@ func (h *Herder) observe() {
 	}
 	s := h.totals
 	s.Tasks = nil
-	s.Member = len(h.group.members) > 0 && !h.group.cutOff
+	s.Member = len(h.group.members) > 0 && !h.group.isolated
 	for key, o := range h.owned.Entries() {
 		s.Tasks = append(s.Tasks, TaskSnapshot{Task: o.status.Task, Connector: key.Connector,
 			Index: key.Task, Revoked: o.revoked, Retries: o.retries, CaughtUp: o.caughtUp})

@@ -106,7 +106,7 @@ func (h *Herder) supervise(o *ownedTask) {
 	c, now := h.view.connector(o.key.Connector), h.gateway.Now()
 	cause, halted := h.view.haltOf(c, o.key.Task)
 	switch r := o.run; {
-	case o.revoked || h.group.cutOff:
+	case o.revoked || h.group.isolated:
 		r.requestStop()
 	case halted:
 		r.requestStop()

@@ -188,7 +188,7 @@ func (l *Ledger) searchNamesakes(own *account) error {
 
 func (l *Ledger) revertOutput(t gateway.Topic, base, latest output, search bool) error {
 	topic := l.topics[t.Name]
-	if slices.ContainsFunc(latest.restores(topic), isDamaged) {
+	if slices.ContainsFunc(latest.restores(topic), hasLoss) {
 		l.Task.ReportLoss("topic "+t.Name, errors.New("it was restored from a damaged store; to write "+
 			"its records again, reset the connector's offsets"))
 	}

@@ -75,7 +75,7 @@ func (v version) restores(t ancestry.Topic) []ancestry.Ancestor {
 }
 
 func isNotBackedUp(a ancestry.Ancestor) bool { return a.NotBackedUp }
-func isDamaged(a ancestry.Ancestor) bool     { return a.Damaged }
+func hasLoss(a ancestry.Ancestor) bool       { return a.HasLoss }
 
 // describe updates l.topics. It omits the topics that the task may no longer describe.
 func (l *Ledger) describe(names []string) error {

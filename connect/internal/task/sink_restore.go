@@ -227,7 +227,7 @@ func (s *sinkSession) reportRestored(topic string) {
 		behind := slices.ContainsFunc(s.positions, func(o connect.SinkOffset) bool {
 			return o.Topic == topic && o.Offset < a.End(o.Partition)
 		})
-		if a.NotBackedUp || (a.Damaged && behind) {
+		if a.NotBackedUp || (a.HasLoss && behind) {
 			s.Task.ReportLoss(topicPart+topic, errors.New("the topic's backup was missing or damaged, "+
 				"so records that the connector had not consumed may be lost"))
 			return

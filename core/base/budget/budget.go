@@ -26,8 +26,8 @@ func (b *Budget) Used(kind Kind) int64 { return b.used[kind] }
 // Rejections returns the number of additions of a kind that were rejected.
 func (b *Budget) Rejections(kind Kind) int64 { return b.rejections[kind] }
 
-// room returns the bytes that a kind may add. It is negative if the kind exceeds its share.
-func (b *Budget) room(kind Kind) int64 {
+// available returns the bytes that a kind may add. It is negative if the kind exceeds its share.
+func (b *Budget) available(kind Kind) int64 {
 	used := b.used[kind]
 	available := b.LimitBytes - (b.total - used)
 	if kind == Segments {
@@ -91,7 +91,7 @@ func (a *Account) Fits(c Claim) bool {
 	if a.budget == nil || a.budget.LimitBytes == 0 {
 		return true
 	}
-	available := a.budget.room(a.kind) + c.HeldBytes
+	available := a.budget.available(a.kind) + c.HeldBytes
 	return c.HeldBytes+c.Bytes <= available-available/reserveDivisor
 }
 

@@ -81,7 +81,7 @@ func TestSegmentsLeaveHalfOfTheLimit(t *testing.T) {
 	}
 }
 
-func TestScrapeLeavesRoomForOtherOwners(t *testing.T) {
+func TestScrapeLeavesCapacityForOtherOwners(t *testing.T) {
 	b := &Budget{LimitBytes: 1_620_000}
 	leaked, other, scrape := b.Open(Groups), b.Open(Groups), b.Open(Metrics)
 	fill(&leaked)

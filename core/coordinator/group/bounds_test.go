@@ -143,10 +143,10 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	}
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.Version, q.Groups = 2, []string{"small", "large", "none"}
-	var responses []coordinator.Answer
+	var responses []coordinator.Response
 	w.bounded(t, func() (coordinator.Decision, bool) {
 		d, _ := w.coordinator.Handle(w.moment(), []coordinator.Request{{Ticket: 1, Body: q}})
-		responses, d.Answers = append(responses, d.Answers...), nil
+		responses, d.Responses = append(responses, d.Responses...), nil
 		return d, d.Continues
 	})
 	if left := stored(t, w.coordinator); left != "" {

@@ -24,14 +24,14 @@ func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeart
 		return
 	}
 	if kafka.MemberEpoch(q.MemberEpoch) != kafka.JoinEpoch {
-		s.Decision.Add(consumer.RefuseHeartbeat(s.Ticket, q, kafka.ErrGroupIDNotFound,
+		s.Decision.Add(consumer.RejectHeartbeat(s.Ticket, q, kafka.ErrGroupIDNotFound,
 			c.notConsumer(q.Group, kafka.MemberEpoch(q.MemberEpoch))))
 		return
 	}
 	old := c.classic(q.Group)
 	created, code, message := c.forConsumer(s, q.Group)
 	if code != kafka.None {
-		s.Decision.Add(consumer.RefuseHeartbeat(s.Ticket, q, code, message))
+		s.Decision.Add(consumer.RejectHeartbeat(s.Ticket, q, code, message))
 		return
 	}
 	d, downgrade := created.Heartbeat(s.consumer(q.Group), s.Ticket, q)

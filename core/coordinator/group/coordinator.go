@@ -132,19 +132,19 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 	r := &requests[0]
 	s.From, s.Ticket = r.From, r.Ticket
 	if code := c.validate(r.From, r.Body); code != kafka.None {
-		s.respond(Refuse(r.Body, code))
+		s.respond(Reject(r.Body, code))
 		return d, 1
 	}
 	id := c.KeyOf(r.Body)
 	if !c.admitsMember(s, id, r.Body) {
-		s.respond(withMessage(Refuse(r.Body, kafka.ErrGroupMaxSizeReached), memoryMessage))
+		s.respond(withMessage(Reject(r.Body, kafka.ErrGroupMaxSizeReached), memoryMessage))
 		return d, 1
 	}
 	c.handle(s, r.Body)
 	c.recount(id)
 	if s.tooLarge {
 		d = coordinator.Decision{}
-		s.respond(RefuseWrite(r.Body, kafka.ErrMessageTooLarge))
+		s.respond(RejectWrite(r.Body, kafka.ErrMessageTooLarge))
 	}
 	return d, 1
 }

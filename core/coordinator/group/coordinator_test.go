@@ -158,7 +158,7 @@ func TestThousandMembers(t *testing.T) {
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	describe.Groups = []string{"g"}
 	_, d := c.world.send(t, coordinator.Client{}, describe)
-	g := d.Answers[0].Response.(*kmsg.DescribeGroupsResponse).Groups[0]
+	g := d.Responses[0].Response.(*kmsg.DescribeGroupsResponse).Groups[0]
 	if g.State != "Stable" || len(g.Members) != size/2 {
 		t.Errorf("%s with %d members", g.State, len(g.Members))
 	}
@@ -284,7 +284,7 @@ func TestTransactionalCommitAwaitsDeletion(t *testing.T) {
 		commit := func(want kafka.ErrorCode) {
 			_, d := w.send(t, coordinator.Client{}, txnCommit("g", 1, 7))
 			w.write(t, d)
-			result := d.Answers[0].Response.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0]
+			result := d.Responses[0].Response.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0]
 			if got := kafka.ErrorCode(result.ErrorCode); got != want {
 				t.Fatalf("the commit returns %v, want %v", got, want)
 			}

@@ -47,11 +47,11 @@ func (c *Coordinator) deleteOffsets(s *Step, ids []string) (all bool) {
 	if c.deleting.ticket != s.Ticket {
 		c.deleting = deleteProgress{ticket: s.Ticket}
 	}
-	room := c.room(s.Decision)
+	capacity := c.capacity(s.Decision)
 	seen := map[string]bool{}
 	for ; c.deleting.next < len(ids); c.deleting.next++ {
 		id := ids[c.deleting.next]
-		if !seen[id] && c.mayDelete(id) == kafka.None && !c.offsets.Forget(id, room, s.Decision) {
+		if !seen[id] && c.mayDelete(id) == kafka.None && !c.offsets.DeleteGroup(id, capacity, s.Decision) {
 			return false
 		}
 		seen[id] = true

@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Refuse returns the response for a request that fails as a whole, such as with NOT_COORDINATOR,
+// Reject returns the response for a request that fails as a whole, such as with NOT_COORDINATOR,
 // COORDINATOR_LOAD_IN_PROGRESS or a code from WriteError. The position of the error code depends on
 // the API.
 //
 // For a Heartbeat, COORDINATOR_LOAD_IN_PROGRESS is replaced by success, so that the member keeps
 // running while the coordinator loads.
-func Refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+func Reject(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := errorResponse(q, code)
 	response.SetVersion(q.GetVersion())
 	return response
@@ -24,9 +24,9 @@ func Refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 const TooLargeMessage = "The group's state exceeds max.message.bytes of " +
 	kafka.ConsumerOffsetsTopic + ". Raise that topic config."
 
-// RefuseWrite is Refuse for an error of the coordinator's partition; see WriteError.
-func RefuseWrite(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
-	response := Refuse(q, WriteError(q, code))
+// RejectWrite is Reject for an error of the coordinator's partition; see WriteError.
+func RejectWrite(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+	response := Reject(q, WriteError(q, code))
 	if code == kafka.ErrMessageTooLarge {
 		return withMessage(response, TooLargeMessage)
 	}
@@ -130,7 +130,7 @@ func fetchError(q *kmsg.OffsetFetchRequest, code kafka.ErrorCode) kmsg.Response 
 	var groups []kmsg.OffsetFetchResponseGroup
 	fetches := offset.Fetches(q)
 	for i := range fetches {
-		groups = append(groups, offset.RefuseFetch(q.Version, &fetches[i], code))
+		groups = append(groups, offset.RejectFetch(q.Version, &fetches[i], code))
 	}
 	return offset.FetchResponse(q.Version, groups)
 }

@@ -30,9 +30,9 @@ func (c *Coordinator) NextDeadline() kafka.Instant {
 // after applying the records.
 func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
-	s, room := c.step(m, &d), c.room(&d)
+	s, capacity := c.step(m, &d), c.capacity(&d)
 	if c.timers.Next() > m.Due() && c.offsets.NextAdoption() <= m.Now {
-		c.offsets.Adopt(s.Topics, m, orphanAgeMs, room, &d)
+		c.offsets.Adopt(s.Topics, m, orphanAgeMs, capacity, &d)
 		return d
 	}
 	s.timed = true
@@ -46,7 +46,7 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 			c.recount(t.Group)
 		}
 		c.options.Pace.Work(groupUnits)
-		if room.Full() {
+		if capacity.Full() {
 			break
 		}
 	}
@@ -58,20 +58,20 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 // records.
 func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
-	s, room := c.step(m, &d), c.room(&d)
+	s, capacity := c.step(m, &d), c.capacity(&d)
 	seen := 0
 	first := c.cleanUpFrom
 	c.cleanUpFrom = ""
 	if first == "" {
-		c.offsets.DeleteLegacy(room, &d)
+		c.offsets.DeleteLegacy(capacity, &d)
 	}
 	if d.More {
 		return d
 	}
 	for id, g := range c.groups.From(first) {
 		c.options.Pace.Work(groupUnits)
-		if !room.Full() && seen < offsetsSeenMax {
-			seen += 1 + c.cleanUp(s, room, id, g)
+		if !capacity.Full() && seen < offsetsSeenMax {
+			seen += 1 + c.cleanUp(s, capacity, id, g)
 		} else {
 			d.More = true
 		}
@@ -85,8 +85,8 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 
 // cleanUp deletes a group's expired offsets, and then the group itself if it is idle and has no
 // offsets left. It returns the number of offsets scanned.
-func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Group) (seen int) {
-	seen, found := c.removeOrphans(s, room, id)
+func (c *Coordinator) cleanUp(s *Step, capacity *coordinator.Capacity, id string, g Group) (seen int) {
+	seen, found := c.removeOrphans(s, capacity, id)
 	if found {
 		return seen // the next pass expires the other offsets
 	}
@@ -97,7 +97,7 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 			return seen
 		}
 		seen, allExpired = c.offsets.ExpireAt(id, from, g.SubscribedTo, s.Settings.Offsets, s.Moment,
-			room, s.Decision)
+			capacity, s.Decision)
 	}
 	if allExpired && g.Idle() {
 		s.Decision.Write(g.Tombstones()...)
@@ -108,7 +108,7 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 // removeOrphans deletes a group's offsets of topics that no longer exist, which a crash or a
 // failover has kept TopicsDeleted from deleting. It returns the number of offsets scanned, and
 // whether it found any such offset.
-func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) (seen int,
+func (c *Coordinator) removeOrphans(s *Step, capacity *coordinator.Capacity, id string) (seen int,
 	found bool) {
 	var existing kafka.TopicID // the last topic that was found
 	for key, value := range c.offsets.Of(id) {
@@ -128,7 +128,7 @@ func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) 
 		if c.offsets.Unstable(id, key) {
 			continue
 		}
-		if room.Full() {
+		if capacity.Full() {
 			s.Decision.More = true
 			return seen, true
 		}
@@ -155,12 +155,12 @@ type Deletion struct {
 // later with a new Deletion.
 func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coordinator.Decision {
 	var d coordinator.Decision
-	s, room := c.step(m, &d), c.room(&d)
+	s, capacity := c.step(m, &d), c.capacity(&d)
 	for ; deleted.topic < len(deleted.Topics); deleted.topic++ {
 		name := deleted.Topics[deleted.topic]
 		currentID, _ := s.Topics.TopicID(name)
 		for id := range c.offsets.GroupsOf(name, deleted.next) {
-			c.offsets.TopicDeleted(id, name, currentID, room, &d)
+			c.offsets.TopicDeleted(id, name, currentID, capacity, &d)
 			if d.More {
 				deleted.next = id
 				return d
@@ -176,9 +176,9 @@ func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coo
 	return d
 }
 
-// room returns a Room that limits d to one batch.
-func (c *Coordinator) room(d *coordinator.Decision) *coordinator.Room {
-	return coordinator.NewRoom(d, c.batchBytesMax())
+// capacity returns a Capacity that limits d to one batch.
+func (c *Coordinator) capacity(d *coordinator.Decision) *coordinator.Capacity {
+	return coordinator.NewCapacity(d, c.batchBytesMax())
 }
 
 func (c *Coordinator) batchBytesMax() int {

@@ -70,7 +70,7 @@ func (p *randomRun) fail(t *rapid.T, d coordinator.Decision) {
 	}
 	d.Records = d.Records[:pick(t, "records written", ends...)]
 	p.store(d)
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		delete(p.inFlight, a.Ticket)
 	}
 	if d.Volatile {

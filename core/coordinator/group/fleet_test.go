@@ -92,10 +92,10 @@ func (f *fleet) call(q kmsg.Request) kmsg.Response {
 		d, _ = f.Handle(f.moment, []coordinator.Request{{Ticket: f.ticket, Body: read}})
 		f.apply(d)
 	}
-	if len(d.Answers) == 0 {
+	if len(d.Responses) == 0 {
 		return nil
 	}
-	return d.Answers[0].Response
+	return d.Responses[0].Response
 }
 
 func (f *fleet) pass(d time.Duration) {

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// heartbeat handles a Heartbeat. The response holds only an error code, so Refuse also serves to
+// heartbeat handles a Heartbeat. The response holds only an error code, so Reject also serves to
 // build a successful one, with the code NONE.
 func (c *Coordinator) heartbeat(s *Step, q *kmsg.HeartbeatRequest) {
 	if g, ok := c.consumer(q.Group); ok {
@@ -16,8 +16,8 @@ func (c *Coordinator) heartbeat(s *Step, q *kmsg.HeartbeatRequest) {
 	}
 	g := c.classic(q.Group)
 	if g == nil {
-		s.respond(Refuse(q, kafka.ErrUnknownMemberID))
+		s.respond(Reject(q, kafka.ErrUnknownMemberID))
 		return
 	}
-	s.respond(Refuse(q, g.Heartbeat(s.classic(), q)))
+	s.respond(Reject(q, g.Heartbeat(s.classic(), q)))
 }

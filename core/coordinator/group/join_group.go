@@ -37,7 +37,7 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	created := g == nil
 	if created {
 		if q.MemberID != "" {
-			s.respond(Refuse(q, kafka.ErrUnknownMemberID))
+			s.respond(Reject(q, kafka.ErrUnknownMemberID))
 			return
 		}
 		g = c.newClassic(q.Group, s.Wall)

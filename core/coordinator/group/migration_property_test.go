@@ -169,10 +169,10 @@ func roundRobin(members []kmsg.JoinGroupResponseMember, image topics) (
 	return result
 }
 
-func (m *migration) dispatch(answer coordinator.Answer) {
+func (m *migration) dispatch(response coordinator.Response) {
 	for _, a := range m.applications {
-		if a.pending == answer.Ticket {
-			a.onResponse(answer.Response, m.topics.Version())
+		if a.pending == response.Ticket {
+			a.onResponse(response.Response, m.topics.Version())
 		}
 	}
 }

@@ -14,13 +14,13 @@ import (
 func (c *Coordinator) commit(m coordinator.Moment,
 	commits []coordinator.Request) coordinator.Decision {
 	d := coordinator.Decision{Records: make([]record.Record, 0, len(commits)),
-		Answers: make([]coordinator.Answer, 0, len(commits))}
+		Responses: make([]coordinator.Response, 0, len(commits))}
 	s := c.step(m, &d)
 	for i := range commits {
 		s.From, s.Ticket = commits[i].From, commits[i].Ticket
 		q := commits[i].Body.(*kmsg.OffsetCommitRequest)
 		if code := c.validate(s.From, q); code != kafka.None {
-			s.respond(Refuse(q, code))
+			s.respond(Reject(q, code))
 			continue
 		}
 		c.offsetCommit(s, q)
@@ -68,7 +68,7 @@ func commitBytesMax(q *kmsg.OffsetCommitRequest) int {
 func (c *Coordinator) offsetCommit(s *Step, q *kmsg.OffsetCommitRequest) {
 	commit := c.offsets.NewCommit(s.Topics, q)
 	if code := c.mayCommit(s, q, offset.CommitterOf(q), commit); code != kafka.None {
-		s.respond(commit.Refuse(code))
+		s.respond(commit.Reject(code))
 		return
 	}
 	s.respond(commit.Write(s.Settings.Offsets, s.Wall, s.Decision))

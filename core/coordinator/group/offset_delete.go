@@ -10,11 +10,11 @@ import (
 func (c *Coordinator) offsetDelete(s *Step, q *kmsg.OffsetDeleteRequest) {
 	g := c.group(q.Group)
 	if g == nil {
-		s.respond(Refuse(q, kafka.ErrGroupIDNotFound))
+		s.respond(Reject(q, kafka.ErrGroupIDNotFound))
 		return
 	}
 	if code := g.MayDeleteOffsets(); code != kafka.None {
-		s.respond(Refuse(q, code))
+		s.respond(Reject(q, code))
 		return
 	}
 	s.respond(c.offsets.Delete(s.Topics, q, g.SubscribedTo, s.Decision))

@@ -19,7 +19,7 @@ func (c *Coordinator) offsetFetch(s *Step, q *kmsg.OffsetFetchRequest) {
 			code = g.MayFetch(fetch.MemberID, kafka.MemberEpoch(fetch.MemberEpoch))
 		}
 		if code != kafka.None {
-			groups = append(groups, offset.RefuseFetch(q.Version, fetch, code))
+			groups = append(groups, offset.RejectFetch(q.Version, fetch, code))
 			continue
 		}
 		groups = append(groups, c.offsets.Fetch(s.Topics, q.Version, fetch, q.RequireStable))

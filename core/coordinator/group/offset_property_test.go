@@ -70,7 +70,7 @@ func (m *offsetModel) commit(t *rapid.T) {
 	}
 	_, d := m.send(t, coordinator.Client{}, q)
 	m.write(t, d)
-	if r, ok := d.Answers[0].Response.(*kmsg.TxnOffsetCommitResponse); ok {
+	if r, ok := d.Responses[0].Response.(*kmsg.TxnOffsetCommitResponse); ok {
 		code := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
 		if code == kafka.ErrCoordinatorLoadInProgress && m.inherited {
 			return
@@ -172,5 +172,5 @@ func (m *offsetModel) fetch(t *rapid.T, stable bool) kmsg.OffsetFetchResponseTop
 	_, d := m.send(t, coordinator.Client{}, &kmsg.OffsetFetchRequest{Version: 7, Group: "a",
 		Topics:        []kmsg.OffsetFetchRequestTopic{{Topic: "u", Partitions: []int32{0}}},
 		RequireStable: stable})
-	return d.Answers[0].Response.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0]
+	return d.Responses[0].Response.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0]
 }

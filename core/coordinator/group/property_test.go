@@ -64,7 +64,7 @@ type randomRun struct {
 	// failWrite makes the next write fail.
 	failWrite bool
 	// deliver passes a response to its client.
-	deliver func(coordinator.Answer)
+	deliver func(coordinator.Response)
 }
 
 // fakeMember is the client-side state of a classic member.
@@ -88,7 +88,7 @@ func newRandomRun(t *rapid.T) *randomRun {
 	return p
 }
 
-func (p *randomRun) dispatch(a coordinator.Answer) {
+func (p *randomRun) dispatch(a coordinator.Response) {
 	for i := range p.members {
 		if m := &p.members[i]; m.pending == a.Ticket {
 			m.onResponse(a.Response)

@@ -97,7 +97,7 @@ func (s *scenario) step(t *testing.T) {
 func (s *scenario) applyDecision(t *testing.T, d coordinator.Decision) {
 	t.Helper()
 	requests := map[coordinator.Ticket]kmsg.Request{}
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		requests[a.Ticket] = s.inFlight[a.Ticket]
 	}
 	records, responses := s.write(t, d)
@@ -158,14 +158,14 @@ func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 	case "compact":
 		s.log = s.log.Compacted(s.log.Len(), c.Has("all"))
 	case "refuse":
-		s.refuse(t, c.Arg(0))
+		s.reject(t, c.Arg(0))
 	default:
 		c.Fatalf("unknown command")
 	}
 }
 
-// refuse simulates an unloaded coordinator, which fails all requests with code.
-func (s *scenario) refuse(t *testing.T, code string) {
+// reject simulates an unloaded coordinator, which fails all requests with code.
+func (s *scenario) reject(t *testing.T, code string) {
 	s.rejectCode = kafka.ErrNotCoordinator
 	if code != s.rejectCode.String() {
 		s.rejectCode = kafka.ErrCoordinatorLoadInProgress
@@ -179,7 +179,7 @@ func (s *scenario) refuse(t *testing.T, code string) {
 func (s *scenario) rejectPending(t *testing.T) {
 	var d coordinator.Decision
 	for _, ticket := range slices.Sorted(maps.Keys(s.inFlight)) {
-		d.Answer(ticket, group.Refuse(s.inFlight[ticket], s.rejectCode))
+		d.Respond(ticket, group.Reject(s.inFlight[ticket], s.rejectCode))
 	}
 	s.applyDecision(t, d)
 }

@@ -34,7 +34,7 @@ func (g shareGroup) Begin(*Step) {}
 
 // Expired implements Group.
 func (g shareGroup) Expired(s *Step, _ *timer.Timer) {
-	g.Expire(s.share(g.ID()), s.coordinator.room(s.Decision))
+	g.Expire(s.share(g.ID()), s.coordinator.capacity(s.Decision))
 }
 
 // MayCommit implements Group.

@@ -41,7 +41,7 @@ func (c *Coordinator) step(m coordinator.Moment, d *coordinator.Decision) *Step 
 }
 
 // respond responds to the step's request.
-func (s *Step) respond(response kmsg.Response) { s.Decision.Answer(s.Ticket, response) }
+func (s *Step) respond(response kmsg.Response) { s.Decision.Respond(s.Ticket, response) }
 
 // fits reports whether the step's records and those of d fit in one batch.
 func (s *Step) fits(d coordinator.Decision) bool {
@@ -53,7 +53,7 @@ func (s *Step) fits(d coordinator.Decision) bool {
 // fitsAlone reports whether one group's records fit in a batch of their own. A decision below half
 // a batch needs no exact test.
 func (c *Coordinator) fitsAlone(d coordinator.Decision) bool {
-	return c.options.Fits == nil || !c.room(&d).Full() || c.options.Fits(d.Records...)
+	return c.options.Fits == nil || !c.capacity(&d).Full() || c.options.Fits(d.Records...)
 }
 
 // startsWithTombstone distinguishes a timer's removal of members from its other decisions.

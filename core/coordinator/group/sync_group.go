@@ -15,7 +15,7 @@ func (c *Coordinator) syncGroup(s *Step, q *kmsg.SyncGroupRequest) {
 	}
 	g := c.classic(q.Group)
 	if g == nil {
-		s.respond(Refuse(q, kafka.ErrUnknownMemberID))
+		s.respond(Reject(q, kafka.ErrUnknownMemberID))
 		return
 	}
 	g.Sync(s.classic(), q)

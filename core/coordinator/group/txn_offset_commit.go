@@ -21,7 +21,7 @@ func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 		code = kafka.ErrCoordinatorLoadInProgress
 	}
 	if code != kafka.None {
-		s.respond(toTxnResponse(commit.Refuse(code), q.Version))
+		s.respond(toTxnResponse(commit.Reject(code), q.Version))
 		return
 	}
 	response := commit.Write(s.Settings.Offsets, s.Wall, s.Decision)

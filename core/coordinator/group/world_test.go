@@ -140,14 +140,14 @@ func (w *world) receive(t rapid.TB, from coordinator.Client, q kmsg.Request) coo
 // write appends and applies a decision's records, and round-trips them and the responses through
 // their encodings.
 func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Record,
-	responses []coordinator.Answer) {
+	responses []coordinator.Response) {
 	t.Helper()
 	w.store(d)
 	w.verify()
 	for _, r := range d.Records {
 		records = append(records, suite.Must(record.Parse(r.AppendKey(nil), r.AppendValue(nil))))
 	}
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		q := w.inFlight[a.Ticket]
 		if q == nil {
 			t.Fatalf("ticket %d is answered twice, or was not given: %+v", a.Ticket, a.Response)
@@ -161,7 +161,7 @@ func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Reco
 		if err := read.ReadFrom(a.Response.AppendTo(nil)); err != nil {
 			t.Fatal(err)
 		}
-		responses = append(responses, coordinator.Answer{Ticket: a.Ticket, Response: read})
+		responses = append(responses, coordinator.Response{Ticket: a.Ticket, Response: read})
 	}
 	return records, responses
 }

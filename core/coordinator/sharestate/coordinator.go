@@ -119,9 +119,9 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 			c.written[op.Key] = true
 			d.Write(r)
 		}
-		d.Answer(q.Ticket, &Response{Outcome: outcome})
+		d.Respond(q.Ticket, &Response{Outcome: outcome})
 	}
-	return d, len(d.Answers)
+	return d, len(d.Responses)
 }
 
 // Loaded implements coordinator.Machine.

@@ -67,7 +67,7 @@ func (w *world) run(ops ...Operation) (outcomes []Outcome) {
 	for len(requests) > 0 {
 		d, taken := w.Handle(coordinator.Moment{Wall: 1}, requests)
 		w.commit(d)
-		for _, a := range d.Answers {
+		for _, a := range d.Responses {
 			outcomes = append(outcomes, a.Response.(*Response).Outcome)
 		}
 		requests = requests[taken:]

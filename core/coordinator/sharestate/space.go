@@ -15,7 +15,7 @@ const (
 	rangesMax = 1 << 16
 )
 
-// space tracks the size of a batch. Unlike coordinator.Room, it measures a record before adding it,
+// space tracks the size of a batch. Unlike coordinator.Capacity, it measures a record before adding it,
 // because one snapshot can fill a batch.
 type space struct{ used, limit int }
 

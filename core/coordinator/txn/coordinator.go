@@ -73,7 +73,7 @@ type Options struct {
 	// ProducerID allocates a producer ID. ok is false if none is available yet.
 	ProducerID func() (id kafka.ProducerID, ok bool)
 	// Decided is called when a Prepare record is applied. Once that record is durable, the caller
-	// writes the markers and calls Told for each partition.
+	// writes the markers and calls MarkerWritten for each partition.
 	Decided func(End)
 	// BatchBytesMax returns the partition's max.message.bytes.
 	BatchBytesMax func() int
@@ -190,7 +190,7 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
 	c.moment = m
-	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
+	capacity := coordinator.NewCapacity(&d, c.options.BatchBytesMax())
 	seen := map[string]bool{}
 	c.memory.claimed = 0
 	for taken < len(requests) {
@@ -203,10 +203,10 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 		if value != nil {
 			d.Write(c.record(id, value))
 		}
-		if taken > 0 && room.Full() {
+		if taken > 0 && capacity.Full() {
 			return before, taken
 		}
-		d.Answer(requests[taken].Ticket, response)
+		d.Respond(requests[taken].Ticket, response)
 		seen[id] = true
 		if taken++; id == "" {
 			break

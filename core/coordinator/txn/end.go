@@ -150,9 +150,9 @@ func completed(v *record.Value) *record.Value {
 	return &next
 }
 
-// Told records that a partition has its marker or no longer exists. Call Complete after the last
+// MarkerWritten records that a partition has its marker or no longer exists. Call Complete after the last
 // partition.
-func (c *Coordinator) Told(end *End, p record.Partition) {
+func (c *Coordinator) MarkerWritten(end *End, p record.Partition) {
 	e := c.preparedEntry(end)
 	if e == nil {
 		return
@@ -197,10 +197,10 @@ const (
 // producers.
 func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
-	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
+	capacity := coordinator.NewCapacity(&d, c.options.BatchBytesMax())
 	c.expiredAt = m.Now
 	for at, e := range c.deadlines.Entries() {
-		if at.at > m.Now || room.Full() || len(d.Records) == timeoutsPerStep {
+		if at.at > m.Now || capacity.Full() || len(d.Records) == timeoutsPerStep {
 			break
 		}
 		if len(d.Records) > 0 && !c.fits(e.id, e.value, c.options.BatchBytesMax()/2) {
@@ -215,10 +215,10 @@ func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 func (c *Coordinator) CleanUp(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
 	lifetimeMs := c.options.Settings().ExpirationMs
-	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
+	capacity := coordinator.NewCapacity(&d, c.options.BatchBytesMax())
 	seen := 0
 	for id, e := range c.ids.From(c.cleanUpFrom) {
-		if seen++; seen > cleanUpScanMax || room.Full() {
+		if seen++; seen > cleanUpScanMax || capacity.Full() {
 			c.cleanUpFrom, d.More = id, true
 			return d
 		}

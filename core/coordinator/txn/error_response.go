@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Refuse returns the response for a request that fails as a whole, because the coordinator has
+// Reject returns the response for a request that fails as a whole, because the coordinator has
 // moved, is loading or could not write. The position of the error code depends on the API.
-func Refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+func Reject(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	r := q.ResponseKind()
 	switch r := r.(type) {
 	case *kmsg.InitProducerIDResponse:

@@ -19,7 +19,7 @@ func (w *world) call(q kmsg.Request) kmsg.Response {
 	for _, r := range d.Records {
 		w.machine.Apply(r)
 	}
-	return d.Answers[0].Response
+	return d.Responses[0].Response
 }
 
 func (w *world) initID(id string) kafka.ErrorCode {

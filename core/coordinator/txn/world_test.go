@@ -93,7 +93,7 @@ func (w *world) step(d coordinator.Decision) {
 		}
 		w.machine.Apply(r)
 	}
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		w.printf("answer: %s", formatResponse(a.Response))
 	}
 	w.machine.Verify()
@@ -109,8 +109,8 @@ func (w *world) exhaust() {
 func (w *world) send(q kmsg.Request) {
 	w.tickets++
 	d, taken := w.machine.Handle(w.moment(), []coordinator.Request{{Ticket: w.tickets, Body: q}})
-	if taken != 1 || len(d.Answers) != 1 {
-		w.t.Fatalf("%d requests taken, %d answers", taken, len(d.Answers))
+	if taken != 1 || len(d.Responses) != 1 {
+		w.t.Fatalf("%d requests taken, %d answers", taken, len(d.Responses))
 	}
 	w.step(d)
 }
@@ -142,7 +142,7 @@ func (w *world) writeMarkers(names []string) {
 				continue
 			}
 			w.printf("marker: %s-%d %s %d/%d", p.Topic, p.Partition, verdict, end.ProducerID, end.Epoch)
-			w.machine.Told(end, p)
+			w.machine.MarkerWritten(end, p)
 		}
 		if end.Partitions = left; len(left) > 0 {
 			w.ends = append(w.ends, *end)

@@ -119,7 +119,7 @@ func turnCases() []Case {
 	}
 }
 
-// workerThread checks that other tasks keep running while World.Beside runs a function on a worker
+// workerThread checks that other tasks keep running while World.OnWorker runs a function on a worker
 // thread, and that the caller sees the function's writes afterwards.
 func workerThread(s *Scene) {
 	turns, over := 0, false
@@ -130,7 +130,7 @@ func workerThread(s *Scene) {
 	})
 	for range 100 {
 		sum := 0
-		s.World.Beside(s.T, func() {
+		s.World.OnWorker(s.T, func() {
 			for n := range 100_000 {
 				sum += n
 			}

@@ -92,7 +92,7 @@ func shardCases() []Case {
 				p.listener.Close()
 			},
 			func(s *Scene) {
-				d := s.door()
+				d := s.handler()
 				c, err := s.World.Network.Dial(s.T, s.mailbox().takeFrom(0).(env.Address), ample(), d,
 					s.deadline())
 				s.Must(err)
@@ -214,7 +214,7 @@ func dialsMany(s *Scene) {
 
 func listensToo(s *Scene) {
 	m := s.mailbox()
-	d := s.door()
+	d := s.handler()
 	d.onFrame = func(c env.Conn, _ []byte) { send(c, fmt.Sprint(s.World.Shards.Self())) }
 	l, err := s.World.Network.Listen(m.takeFrom(0).(env.Address), ample(), d)
 	s.Must(err)
@@ -230,7 +230,7 @@ func ownsFile(s *Scene) {
 	m := s.mailbox()
 	content := pattern(11, 3<<20)
 	f := s.file("lent", content)
-	d := s.door()
+	d := s.handler()
 	c, err := s.World.Network.Dial(s.T, m.takeFrom(1).(env.Address), ample(), d, s.deadline())
 	s.Must(err)
 	s.World.Shards.Send(1, f)

@@ -307,8 +307,8 @@ func (d *Disk) Bytes(name string) ([]byte, error) {
 	return append([]byte(nil), n.file.cache...), nil
 }
 
-// Damage flips one bit of a file, both in the page cache and in stable storage.
-func (d *Disk) Damage(name string, position kafka.Position) error {
+// Corrupt flips one bit of a file, both in the page cache and in stable storage.
+func (d *Disk) Corrupt(name string, position kafka.Position) error {
 	n, err := d.lookup(name)
 	if err != nil {
 		return err

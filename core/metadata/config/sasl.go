@@ -19,25 +19,25 @@ func Mechanisms() []string {
 
 // Names of the authentication settings. Source: Kafka 4.4.
 const (
-	FailedLoginDelayMs   = "connection.failed.authentication.delay.ms"
-	MaxReauthMs          = "connections.max.reauth.ms"
-	SASLMechanisms       = "sasl.enabled.mechanisms"
-	SASLJAAS             = "sasl.jaas.config"
-	SASLReceiveBytes     = "sasl.server.max.receive.size"
-	ControllerMechanism  = "sasl.mechanism.controller.protocol"
-	InterBrokerMechanism = "sasl.mechanism.inter.broker.protocol"
-	InterBrokerProtocol  = "security.inter.broker.protocol"
-	OAuthAnyAudience     = "sasl.oauthbearer.allow.unverified.audience"
-	OAuthAnyIssuer       = "sasl.oauthbearer.allow.unverified.issuer"
-	OAuthAudience        = "sasl.oauthbearer.expected.audience"
-	OAuthClockSkew       = "sasl.oauthbearer.clock.skew.seconds"
-	OAuthIssuer          = "sasl.oauthbearer.expected.issuer"
-	OAuthKeysRefreshMs   = "sasl.oauthbearer.jwks.endpoint.refresh.ms"
-	OAuthKeysURL         = "sasl.oauthbearer.jwks.endpoint.url"
-	OAuthSubjectClaim    = "sasl.oauthbearer.sub.claim.name"
-	TokenExpiryMs        = "delegation.token.expiry.time.ms"
-	TokenLifetimeMs      = "delegation.token.max.lifetime.ms"
-	TokenSecret          = "delegation.token.secret.key"
+	FailedAuthenticationDelayMs = "connection.failed.authentication.delay.ms"
+	MaxReauthMs                 = "connections.max.reauth.ms"
+	SASLMechanisms              = "sasl.enabled.mechanisms"
+	SASLJAAS                    = "sasl.jaas.config"
+	SASLReceiveBytes            = "sasl.server.max.receive.size"
+	ControllerMechanism         = "sasl.mechanism.controller.protocol"
+	InterBrokerMechanism        = "sasl.mechanism.inter.broker.protocol"
+	InterBrokerProtocol         = "security.inter.broker.protocol"
+	OAuthAnyAudience            = "sasl.oauthbearer.allow.unverified.audience"
+	OAuthAnyIssuer              = "sasl.oauthbearer.allow.unverified.issuer"
+	OAuthAudience               = "sasl.oauthbearer.expected.audience"
+	OAuthClockSkew              = "sasl.oauthbearer.clock.skew.seconds"
+	OAuthIssuer                 = "sasl.oauthbearer.expected.issuer"
+	OAuthKeysRefreshMs          = "sasl.oauthbearer.jwks.endpoint.refresh.ms"
+	OAuthKeysURL                = "sasl.oauthbearer.jwks.endpoint.url"
+	OAuthSubjectClaim           = "sasl.oauthbearer.sub.claim.name"
+	TokenExpiryMs               = "delegation.token.expiry.time.ms"
+	TokenLifetimeMs             = "delegation.token.max.lifetime.ms"
+	TokenSecret                 = "delegation.token.secret.key"
 )
 
 // oauthValidator is the Kafka callback handler class that verifies bearer token signatures.
@@ -49,7 +49,7 @@ func saslDefinitions() []Definition {
 	const defaultMechanism = " Defaults to the listener's first mechanism other than GSSAPI. If the" +
 		" node has no password for that one, it defaults to GSSAPI where that is enabled."
 	return slices.Concat(oauthDefinitions(), oauthLoginDefinitions(), tokenDefinitions(), []Definition{
-		{Name: FailedLoginDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
+		{Name: FailedAuthenticationDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
 			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
 			Doc: "The SASL session lifetime in milliseconds. A client must re-authenticate within this" +

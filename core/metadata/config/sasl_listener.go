@@ -48,7 +48,7 @@ func (l Layers) staticOnly() Layers { return Layers{Nothing{}, Nothing{}, l.Stat
 
 // sasl reads the settings of a listener with SASL.
 func (l Layers) sasl(listener string) (*SASL, error) {
-	delay, _, _ := l.BrokerValue(FailedLoginDelayMs)
+	delay, _, _ := l.BrokerValue(FailedAuthenticationDelayMs)
 	s := &SASL{SessionMs: map[string]int64{}, FailureDelayMs: number(delay),
 		ReceiveBytesMax: int(number(l.ListenerValue(listener, SASLReceiveBytes)))}
 	s.TokenSecret, _, _ = l.BrokerValue(TokenSecret)

@@ -151,14 +151,14 @@ func TestValidValueDescriptions(t *testing.T) {
 
 // TestListsAreDeduplicated compares canonical lists with those of Kafka 4.3.
 func TestListsAreDeduplicated(t *testing.T) {
-	const refused = "refused"
+	const rejected = "refused"
 	for _, c := range []struct{ setting, value, want string }{
 		{"log.cleanup.policy", "compact,compact", "compact"},
 		{"log.cleanup.policy", " delete ,compact\t, delete", "delete,compact"},
 		{"log.cleanup.policy", "", ""},
-		{"log.cleanup.policy", ",", refused},
-		{"log.cleanup.policy", "compact,,compact", refused},
-		{"log.cleanup.policy", "compact,", refused},
+		{"log.cleanup.policy", ",", rejected},
+		{"log.cleanup.policy", "compact,,compact", rejected},
+		{"log.cleanup.policy", "compact,", rejected},
 		{config.Listeners, "PLAINTEXT://:1, PLAINTEXT://:1", "PLAINTEXT://:1"},
 		{config.LogDirs, "/a,/a", "/a"},
 		{config.ConsumerAssignors, "range,range,uniform", "range,uniform"},
@@ -166,7 +166,7 @@ func TestListsAreDeduplicated(t *testing.T) {
 		definition, _ := config.Broker(c.setting)
 		got, err := definition.Canonical(c.value)
 		if err != nil {
-			got = refused
+			got = rejected
 		}
 		if got != c.want {
 			t.Errorf("%s=%q is %q (%v), want %q", c.setting, c.value, got, err, c.want)

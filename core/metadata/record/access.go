@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // AccessControlEntryRecord creates an ACL. Its numeric fields use Kafka's ResourceType,
@@ -24,15 +24,15 @@ func (r *AccessControlEntryRecord) Key() Key { return KeyAccessControlEntry }
 // Version is 0.
 func (r *AccessControlEntryRecord) Version() int16 { return 0 }
 
-func (r *AccessControlEntryRecord) fields(c *schema.Coder, _ int16) {
-	schema.UUID(c, &r.ID)
-	schema.Int8(c, &r.ResourceType)
+func (r *AccessControlEntryRecord) fields(c *fields.Coder, _ int16) {
+	fields.UUID(c, &r.ID)
+	fields.Int8(c, &r.ResourceType)
 	c.Text(&r.ResourceName)
-	schema.Int8(c, &r.PatternType)
+	fields.Int8(c, &r.PatternType)
 	c.Text(&r.Principal)
 	c.Text(&r.Host)
-	schema.Int8(c, &r.Operation)
-	schema.Int8(c, &r.PermissionType)
+	fields.Int8(c, &r.Operation)
+	fields.Int8(c, &r.PermissionType)
 	c.Tags()
 }
 
@@ -47,8 +47,8 @@ func (r *RemoveAccessControlEntryRecord) Key() Key { return KeyRemoveAccessContr
 // Version is 0.
 func (r *RemoveAccessControlEntryRecord) Version() int16 { return 0 }
 
-func (r *RemoveAccessControlEntryRecord) fields(c *schema.Coder, _ int16) {
-	schema.UUID(c, &r.ID)
+func (r *RemoveAccessControlEntryRecord) fields(c *fields.Coder, _ int16) {
+	fields.UUID(c, &r.ID)
 	c.Tags()
 }
 
@@ -69,13 +69,13 @@ func (r *UserScramCredentialRecord) Key() Key { return KeyUserScramCredential }
 // Version is 0.
 func (r *UserScramCredentialRecord) Version() int16 { return 0 }
 
-func (r *UserScramCredentialRecord) fields(c *schema.Coder, _ int16) {
+func (r *UserScramCredentialRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.Name)
-	schema.Int8(c, &r.Mechanism)
+	fields.Int8(c, &r.Mechanism)
 	c.Blob(&r.Salt)
 	c.Blob(&r.StoredKey)
 	c.Blob(&r.ServerKey)
-	schema.Int32(c, &r.Iterations)
+	fields.Int32(c, &r.Iterations)
 	c.Tags()
 }
 
@@ -91,9 +91,9 @@ func (r *RemoveUserScramCredentialRecord) Key() Key { return KeyRemoveUserScramC
 // Version is 0.
 func (r *RemoveUserScramCredentialRecord) Version() int16 { return 0 }
 
-func (r *RemoveUserScramCredentialRecord) fields(c *schema.Coder, _ int16) {
+func (r *RemoveUserScramCredentialRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.Name)
-	schema.Int8(c, &r.Mechanism)
+	fields.Int8(c, &r.Mechanism)
 	c.Tags()
 }
 
@@ -114,13 +114,13 @@ func (r *DelegationTokenRecord) Key() Key { return KeyDelegationToken }
 // Version is 0.
 func (r *DelegationTokenRecord) Version() int16 { return 0 }
 
-func (r *DelegationTokenRecord) fields(c *schema.Coder, _ int16) {
+func (r *DelegationTokenRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.Owner)
 	c.Text(&r.Requester)
 	c.Texts(&r.Renewers)
-	schema.Int64(c, &r.IssueTimestamp)
-	schema.Int64(c, &r.MaxTimestamp)
-	schema.Int64(c, &r.ExpirationTimestamp)
+	fields.Int64(c, &r.IssueTimestamp)
+	fields.Int64(c, &r.MaxTimestamp)
+	fields.Int64(c, &r.ExpirationTimestamp)
 	c.Text(&r.TokenID)
 	c.Tags()
 }
@@ -136,7 +136,7 @@ func (r *RemoveDelegationTokenRecord) Key() Key { return KeyRemoveDelegationToke
 // Version is 0.
 func (r *RemoveDelegationTokenRecord) Version() int16 { return 0 }
 
-func (r *RemoveDelegationTokenRecord) fields(c *schema.Coder, _ int16) {
+func (r *RemoveDelegationTokenRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.TokenID)
 	c.Tags()
 }
@@ -165,14 +165,14 @@ func (r *ClientQuotaRecord) Key() Key { return KeyClientQuota }
 // Version is 0.
 func (r *ClientQuotaRecord) Version() int16 { return 0 }
 
-func (r *ClientQuotaRecord) fields(c *schema.Coder, _ int16) {
-	schema.Array(c, &r.Entity, 3, func(c *schema.Coder, e *QuotaEntity) {
+func (r *ClientQuotaRecord) fields(c *fields.Coder, _ int16) {
+	fields.Array(c, &r.Entity, 3, func(c *fields.Coder, e *QuotaEntity) {
 		c.Text(&e.Type)
 		c.NullableText(&e.Name)
 		c.Tags()
 	})
 	c.Text(&r.Name)
-	schema.Int64(c, &r.Value)
+	fields.Int64(c, &r.Value)
 	c.Bool(&r.Remove)
 	c.Tags()
 }

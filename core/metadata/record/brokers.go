@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // SecurityProtocol is a listener's security protocol, numbered as in Kafka.
@@ -25,19 +25,19 @@ type Endpoint struct {
 	Protocol SecurityProtocol
 }
 
-func (e *Endpoint) fields(c *schema.Coder) {
+func (e *Endpoint) fields(c *fields.Coder) {
 	c.Text(&e.Name)
 	c.Text(&e.Host)
-	schema.Int16(c, &e.Port)
-	schema.Int16(c, &e.Protocol)
+	fields.Int16(c, &e.Port)
+	fields.Int16(c, &e.Protocol)
 	c.Tags()
 }
 
 // endpointBytesMin is the encoded size of an endpoint with an empty name and host.
 const endpointBytesMin = 1 + 1 + 2 + 2 + 1
 
-func endpoints(c *schema.Coder, values *[]Endpoint) {
-	schema.Array(c, values, endpointBytesMin, func(c *schema.Coder, e *Endpoint) { e.fields(c) })
+func endpoints(c *fields.Coder, values *[]Endpoint) {
+	fields.Array(c, values, endpointBytesMin, func(c *fields.Coder, e *Endpoint) { e.fields(c) })
 }
 
 // Feature is the range of a feature's levels that a node supports.
@@ -47,18 +47,18 @@ type Feature struct {
 	Max  int16
 }
 
-func (f *Feature) fields(c *schema.Coder) {
+func (f *Feature) fields(c *fields.Coder) {
 	c.Text(&f.Name)
-	schema.Int16(c, &f.Min)
-	schema.Int16(c, &f.Max)
+	fields.Int16(c, &f.Min)
+	fields.Int16(c, &f.Max)
 	c.Tags()
 }
 
 // featureBytesMin is the encoded size of a feature with an empty name.
 const featureBytesMin = 1 + 2 + 2 + 1
 
-func features(c *schema.Coder, values *[]Feature) {
-	schema.Array(c, values, featureBytesMin, func(c *schema.Coder, f *Feature) { f.fields(c) })
+func features(c *fields.Coder, values *[]Feature) {
+	fields.Array(c, values, featureBytesMin, func(c *fields.Coder, f *Feature) { f.fields(c) })
 }
 
 // RegisterBrokerRecord registers a broker, and replaces any earlier registration of its ID. The
@@ -91,13 +91,13 @@ func (r *RegisterBrokerRecord) Key() Key { return KeyRegisterBroker }
 // Version returns 4, the record version for metadata.version 4.3-IV0.
 func (r *RegisterBrokerRecord) Version() int16 { return 4 }
 
-func (r *RegisterBrokerRecord) fields(c *schema.Coder, version int16) {
-	schema.Int32(c, &r.BrokerID)
+func (r *RegisterBrokerRecord) fields(c *fields.Coder, version int16) {
+	fields.Int32(c, &r.BrokerID)
 	if version >= 2 {
 		c.Bool(&r.IsMigratingZkBroker)
 	}
-	schema.UUID(c, &r.IncarnationID)
-	schema.Int64(c, &r.BrokerEpoch)
+	fields.UUID(c, &r.IncarnationID)
+	fields.Int64(c, &r.BrokerEpoch)
 	endpoints(c, &r.Endpoints)
 	features(c, &r.Features)
 	c.NullableText(&r.Rack)
@@ -105,12 +105,12 @@ func (r *RegisterBrokerRecord) fields(c *schema.Coder, version int16) {
 	if version >= 1 {
 		c.Bool(&r.InControlledShutdown)
 	}
-	var optional []schema.Tagged
+	var optional []fields.Tagged
 	if version >= 3 {
-		optional = append(optional, schema.Tag(0, len(r.LogDirs) > 0, &r.LogDirs, directories))
+		optional = append(optional, fields.Tag(0, len(r.LogDirs) > 0, &r.LogDirs, directories))
 	}
 	if version >= 4 {
-		optional = append(optional, schema.Tag(1, r.CordonedLogDirs != nil,
+		optional = append(optional, fields.Tag(1, r.CordonedLogDirs != nil,
 			&r.CordonedLogDirs, directoriesOrNull))
 	}
 	c.Tags(optional...)
@@ -128,7 +128,7 @@ func (r *UnregisterBrokerRecord) Key() Key { return KeyUnregisterBroker }
 // Version is 0.
 func (r *UnregisterBrokerRecord) Version() int16 { return 0 }
 
-func (r *UnregisterBrokerRecord) fields(c *schema.Coder, _ int16) {
+func (r *UnregisterBrokerRecord) fields(c *fields.Coder, _ int16) {
 	brokerAndEpoch(c, &r.BrokerID, &r.BrokerEpoch)
 }
 
@@ -145,7 +145,7 @@ func (r *FenceBrokerRecord) Key() Key { return KeyFenceBroker }
 // Version is 0.
 func (r *FenceBrokerRecord) Version() int16 { return 0 }
 
-func (r *FenceBrokerRecord) fields(c *schema.Coder, _ int16) {
+func (r *FenceBrokerRecord) fields(c *fields.Coder, _ int16) {
 	brokerAndEpoch(c, &r.BrokerID, &r.BrokerEpoch)
 }
 
@@ -162,13 +162,13 @@ func (r *UnfenceBrokerRecord) Key() Key { return KeyUnfenceBroker }
 // Version is 0.
 func (r *UnfenceBrokerRecord) Version() int16 { return 0 }
 
-func (r *UnfenceBrokerRecord) fields(c *schema.Coder, _ int16) {
+func (r *UnfenceBrokerRecord) fields(c *fields.Coder, _ int16) {
 	brokerAndEpoch(c, &r.BrokerID, &r.BrokerEpoch)
 }
 
-func brokerAndEpoch(c *schema.Coder, id *kafka.BrokerID, epoch *kafka.BrokerEpoch) {
-	schema.Int32(c, id)
-	schema.Int64(c, epoch)
+func brokerAndEpoch(c *fields.Coder, id *kafka.BrokerID, epoch *kafka.BrokerEpoch) {
+	fields.Int32(c, id)
+	fields.Int64(c, epoch)
 	c.Tags()
 }
 
@@ -213,21 +213,21 @@ func (r *BrokerRegistrationChangeRecord) Version() int16 {
 	return 0
 }
 
-func (r *BrokerRegistrationChangeRecord) fields(c *schema.Coder, version int16) {
-	schema.Int32(c, &r.BrokerID)
-	schema.Int64(c, &r.BrokerEpoch)
-	optional := []schema.Tagged{
-		schema.Tag(0, r.Fenced != Unchanged, &r.Fenced, schema.Int8),
+func (r *BrokerRegistrationChangeRecord) fields(c *fields.Coder, version int16) {
+	fields.Int32(c, &r.BrokerID)
+	fields.Int64(c, &r.BrokerEpoch)
+	optional := []fields.Tagged{
+		fields.Tag(0, r.Fenced != Unchanged, &r.Fenced, fields.Int8),
 	}
 	if version >= 1 {
-		optional = append(optional, schema.Tag(1, r.InControlledShutdown != Unchanged,
-			&r.InControlledShutdown, schema.Int8))
+		optional = append(optional, fields.Tag(1, r.InControlledShutdown != Unchanged,
+			&r.InControlledShutdown, fields.Int8))
 	}
 	if version >= 2 {
-		optional = append(optional, schema.Tag(2, len(r.LogDirs) > 0, &r.LogDirs, directories))
+		optional = append(optional, fields.Tag(2, len(r.LogDirs) > 0, &r.LogDirs, directories))
 	}
 	if version >= 3 {
-		optional = append(optional, schema.Tag(3, r.CordonedLogDirs != nil,
+		optional = append(optional, fields.Tag(3, r.CordonedLogDirs != nil,
 			&r.CordonedLogDirs, directoriesOrNull))
 	}
 	c.Tags(optional...)
@@ -249,9 +249,9 @@ func (r *RegisterControllerRecord) Key() Key { return KeyRegisterController }
 // Version is 0.
 func (r *RegisterControllerRecord) Version() int16 { return 0 }
 
-func (r *RegisterControllerRecord) fields(c *schema.Coder, _ int16) {
-	schema.Int32(c, &r.ControllerID)
-	schema.UUID(c, &r.IncarnationID)
+func (r *RegisterControllerRecord) fields(c *fields.Coder, _ int16) {
+	fields.Int32(c, &r.ControllerID)
+	fields.UUID(c, &r.IncarnationID)
 	c.Bool(&r.ZkMigrationReady)
 	endpoints(c, &r.Endpoints)
 	features(c, &r.Features)
@@ -270,7 +270,7 @@ func (r *UnregisterControllerRecord) Key() Key { return KeyUnregisterController 
 // Version is 0.
 func (r *UnregisterControllerRecord) Version() int16 { return 0 }
 
-func (r *UnregisterControllerRecord) fields(c *schema.Coder, _ int16) {
-	schema.Int32(c, &r.ControllerID)
+func (r *UnregisterControllerRecord) fields(c *fields.Coder, _ int16) {
+	fields.Int32(c, &r.ControllerID)
 	c.Tags()
 }

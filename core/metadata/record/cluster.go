@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // FeatureLevelRecord finalizes a feature at a level; level 0 removes it.
@@ -18,9 +18,9 @@ func (r *FeatureLevelRecord) Key() Key { return KeyFeatureLevel }
 // Version is 0.
 func (r *FeatureLevelRecord) Version() int16 { return 0 }
 
-func (r *FeatureLevelRecord) fields(c *schema.Coder, _ int16) {
+func (r *FeatureLevelRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.Name)
-	schema.Int16(c, &r.Level)
+	fields.Int16(c, &r.Level)
 	c.Tags()
 }
 
@@ -52,8 +52,8 @@ func (r *ConfigRecord) Key() Key { return KeyConfig }
 // Version is 0.
 func (r *ConfigRecord) Version() int16 { return 0 }
 
-func (r *ConfigRecord) fields(c *schema.Coder, _ int16) {
-	schema.Int8(c, &r.ResourceType)
+func (r *ConfigRecord) fields(c *fields.Coder, _ int16) {
+	fields.Int8(c, &r.ResourceType)
 	c.Text(&r.ResourceName)
 	c.Text(&r.Name)
 	c.NullableText(&r.Value)
@@ -75,10 +75,10 @@ func (r *ProducerIDsRecord) Key() Key { return KeyProducerIDs }
 // Version is 0.
 func (r *ProducerIDsRecord) Version() int16 { return 0 }
 
-func (r *ProducerIDsRecord) fields(c *schema.Coder, _ int16) {
-	schema.Int32(c, &r.BrokerID)
-	schema.Int64(c, &r.BrokerEpoch)
-	schema.Int64(c, &r.NextProducerID)
+func (r *ProducerIDsRecord) fields(c *fields.Coder, _ int16) {
+	fields.Int32(c, &r.BrokerID)
+	fields.Int64(c, &r.BrokerEpoch)
+	fields.Int64(c, &r.NextProducerID)
 	c.Tags()
 }
 
@@ -91,7 +91,7 @@ func (r *NoOpRecord) Key() Key { return KeyNoOp }
 // Version is 0.
 func (r *NoOpRecord) Version() int16 { return 0 }
 
-func (r *NoOpRecord) fields(c *schema.Coder, _ int16) { c.Tags() }
+func (r *NoOpRecord) fields(c *fields.Coder, _ int16) { c.Tags() }
 
 // ZkMigrationStateRecord is obsolete. Clusters created before Kafka 4.0 have one at the start of
 // their logs. It is read but never written.
@@ -105,8 +105,8 @@ func (r *ZkMigrationStateRecord) Key() Key { return KeyZkMigrationState }
 // Version is 0.
 func (r *ZkMigrationStateRecord) Version() int16 { return 0 }
 
-func (r *ZkMigrationStateRecord) fields(c *schema.Coder, _ int16) {
-	schema.Int8(c, &r.State)
+func (r *ZkMigrationStateRecord) fields(c *fields.Coder, _ int16) {
+	fields.Int8(c, &r.State)
 	c.Tags()
 }
 
@@ -123,8 +123,8 @@ func (r *BeginTransactionRecord) Key() Key { return KeyBeginTransaction }
 // Version is 0.
 func (r *BeginTransactionRecord) Version() int16 { return 0 }
 
-func (r *BeginTransactionRecord) fields(c *schema.Coder, _ int16) {
-	c.Tags(schema.Tag(0, r.Name != nil, &r.Name, (*schema.Coder).NullableText))
+func (r *BeginTransactionRecord) fields(c *fields.Coder, _ int16) {
+	c.Tags(fields.Tag(0, r.Name != nil, &r.Name, (*fields.Coder).NullableText))
 }
 
 // EndTransactionRecord commits a transaction.
@@ -136,7 +136,7 @@ func (r *EndTransactionRecord) Key() Key { return KeyEndTransaction }
 // Version is 0.
 func (r *EndTransactionRecord) Version() int16 { return 0 }
 
-func (r *EndTransactionRecord) fields(c *schema.Coder, _ int16) { c.Tags() }
+func (r *EndTransactionRecord) fields(c *fields.Coder, _ int16) { c.Tags() }
 
 // AbortTransactionRecord discards a transaction's records.
 type AbortTransactionRecord struct {
@@ -150,6 +150,6 @@ func (r *AbortTransactionRecord) Key() Key { return KeyAbortTransaction }
 // Version is 0.
 func (r *AbortTransactionRecord) Version() int16 { return 0 }
 
-func (r *AbortTransactionRecord) fields(c *schema.Coder, _ int16) {
-	c.Tags(schema.Tag(0, r.Reason != nil, &r.Reason, (*schema.Coder).NullableText))
+func (r *AbortTransactionRecord) fields(c *fields.Coder, _ int16) {
+	c.Tags(fields.Tag(0, r.Reason != nil, &r.Reason, (*fields.Coder).NullableText))
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // Control records are stored in control batches and describe the log rather than the cluster. The
@@ -40,7 +40,7 @@ type Control interface {
 	Type() ControlType
 	// Version returns the version to write.
 	Version() int16
-	fields(c *schema.Coder, version int16)
+	fields(c *fields.Coder, version int16)
 }
 
 // AppendControlKey appends the key of a control record to dst.
@@ -51,7 +51,7 @@ func AppendControlKey(dst []byte, control Control) []byte {
 
 // AppendControl appends the value of a control record to dst.
 func AppendControl(dst []byte, control Control) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(control.Version())))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, uint16(control.Version())))
 	c.Compact = true
 	control.fields(&c, control.Version())
 	return c.Bytes()
@@ -67,10 +67,10 @@ func ParseControl(key, value []byte) (Control, error) {
 	if control == nil {
 		return nil, fmt.Errorf("%w: control key %x", ErrUnknownRecord, key)
 	}
-	c := schema.Reader(value)
+	c := fields.Reader(value)
 	c.Compact = true
 	var version int16
-	schema.Int16(&c, &version)
+	fields.Int16(&c, &version)
 	if c.Err() == nil && (version < 0 || version > maxVersion) {
 		return nil, fmt.Errorf("%w: control type %d, version %d",
 			ErrUnknownRecord, control.Type(), version)
@@ -131,17 +131,17 @@ func (r *LeaderChange) Version() int16 {
 	return 0
 }
 
-func (r *LeaderChange) fields(c *schema.Coder, version int16) {
-	voter := func(c *schema.Coder, v *Voter) {
-		schema.Int32(c, &v.ID)
+func (r *LeaderChange) fields(c *fields.Coder, version int16) {
+	voter := func(c *fields.Coder, v *Voter) {
+		fields.Int32(c, &v.ID)
 		if version >= 1 {
-			schema.UUID(c, &v.DirectoryID)
+			fields.UUID(c, &v.DirectoryID)
 		}
 		c.Tags()
 	}
-	schema.Int32(c, &r.LeaderID)
-	schema.Array(c, &r.Voters, 4+1, voter)
-	schema.Array(c, &r.GrantingVoters, 4+1, voter)
+	fields.Int32(c, &r.LeaderID)
+	fields.Array(c, &r.Voters, 4+1, voter)
+	fields.Array(c, &r.GrantingVoters, 4+1, voter)
 	c.Tags()
 }
 
@@ -157,8 +157,8 @@ func (r *SnapshotHeader) Type() ControlType { return ControlSnapshotHeader }
 // Version is 0.
 func (r *SnapshotHeader) Version() int16 { return 0 }
 
-func (r *SnapshotHeader) fields(c *schema.Coder, _ int16) {
-	schema.Int64(c, &r.LastContainedLogTimestamp)
+func (r *SnapshotHeader) fields(c *fields.Coder, _ int16) {
+	fields.Int64(c, &r.LastContainedLogTimestamp)
 	c.Tags()
 }
 
@@ -171,7 +171,7 @@ func (r *SnapshotFooter) Type() ControlType { return ControlSnapshotFooter }
 // Version is 0.
 func (r *SnapshotFooter) Version() int16 { return 0 }
 
-func (r *SnapshotFooter) fields(c *schema.Coder, _ int16) { c.Tags() }
+func (r *SnapshotFooter) fields(c *fields.Coder, _ int16) { c.Tags() }
 
 // KRaftVersion is the finalized level of kraft.version.
 type KRaftVersion struct {
@@ -184,8 +184,8 @@ func (r *KRaftVersion) Type() ControlType { return ControlKRaftVersion }
 // Version is 0.
 func (r *KRaftVersion) Version() int16 { return 0 }
 
-func (r *KRaftVersion) fields(c *schema.Coder, _ int16) {
-	schema.Int16(c, &r.Level)
+func (r *KRaftVersion) fields(c *fields.Coder, _ int16) {
+	fields.Int16(c, &r.Level)
 	c.Tags()
 }
 
@@ -210,20 +210,20 @@ func (r *Voters) Type() ControlType { return ControlVoters }
 // Version is 0.
 func (r *Voters) Version() int16 { return 0 }
 
-func (r *Voters) fields(c *schema.Coder, _ int16) {
+func (r *Voters) fields(c *fields.Coder, _ int16) {
 	const endpointBytesMin = 1 + 1 + 2 + 1
 	const voterBytesMin = 4 + 16 + 1 + 2 + 2 + 1 + 1
-	schema.Array(c, &r.Voters, voterBytesMin, func(c *schema.Coder, v *VoterNode) {
-		schema.Int32(c, &v.ID)
-		schema.UUID(c, &v.DirectoryID)
-		schema.Array(c, &v.Endpoints, endpointBytesMin, func(c *schema.Coder, e *Endpoint) {
+	fields.Array(c, &r.Voters, voterBytesMin, func(c *fields.Coder, v *VoterNode) {
+		fields.Int32(c, &v.ID)
+		fields.UUID(c, &v.DirectoryID)
+		fields.Array(c, &v.Endpoints, endpointBytesMin, func(c *fields.Coder, e *Endpoint) {
 			c.Text(&e.Name)
 			c.Text(&e.Host)
-			schema.Int16(c, &e.Port)
+			fields.Int16(c, &e.Port)
 			c.Tags()
 		})
-		schema.Int16(c, &v.KRaftMin)
-		schema.Int16(c, &v.KRaftMax)
+		fields.Int16(c, &v.KRaftMin)
+		fields.Int16(c, &v.KRaftMax)
 		c.Tags()
 		c.Tags()
 	})

@@ -12,7 +12,7 @@
 //	|     (= 1)     |         |         | (flexible encoding, KIP-482) |
 //	+---------------+---------+---------+------------------------------+
 //
-// Each record type declares its layout once, in its fields method, which package schema uses
+// Each record type declares its layout once, in its fields method, which package fields uses
 // for both encoding and decoding.
 //
 // The package performs no I/O, never panics on malformed input, and allocates at most a small

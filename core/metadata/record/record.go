@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"odradek/core/assert"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // Key is a record's API key, which identifies its type.
@@ -51,7 +51,7 @@ type Record interface {
 	// Version returns the version that a Kafka 4.4 controller would write for these contents.
 	Version() int16
 	// fields encodes or decodes the record's fields in order.
-	fields(c *schema.Coder, version int16)
+	fields(c *fields.Coder, version int16)
 }
 
 // Parse returns one of these errors, wrapped with details of the record.
@@ -79,7 +79,7 @@ func AppendVersion(dst []byte, record Record, version int16) []byte {
 	dst = binary.AppendUvarint(dst, frameVersion)
 	dst = binary.AppendUvarint(dst, uint64(record.Key()))
 	dst = binary.AppendUvarint(dst, uint64(version))
-	c := schema.Writer(dst)
+	c := fields.Writer(dst)
 	c.Compact = true
 	record.fields(&c, version)
 	return c.Bytes()
@@ -88,7 +88,7 @@ func AppendVersion(dst []byte, record Record, version int16) []byte {
 // Parse decodes a record value. The result does not alias value. An error wraps ErrMalformed or
 // ErrUnknownRecord.
 func Parse(value []byte) (Record, error) {
-	c := schema.Reader(value)
+	c := fields.Reader(value)
 	c.Compact = true
 	frame, key, version := c.Uvarint(), c.Uvarint(), c.Uvarint()
 	if c.Err() != nil {

@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // TopicRecord creates a topic without partitions.
@@ -22,14 +22,14 @@ func (r *TopicRecord) Key() Key { return KeyTopic }
 // Version is 0.
 func (r *TopicRecord) Version() int16 { return 0 }
 
-func (r *TopicRecord) fields(c *schema.Coder, _ int16) {
+func (r *TopicRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.Name)
-	schema.UUID(c, &r.TopicID)
-	c.Tags(schema.Tag(ancestryTag, r.Ancestry != "", &r.Ancestry, byteString))
+	fields.UUID(c, &r.TopicID)
+	c.Tags(fields.Tag(ancestryTag, r.Ancestry != "", &r.Ancestry, byteString))
 }
 
 // byteString encodes or decodes bytes, which unlike text may exceed 32 KB.
-func byteString(c *schema.Coder, value *string) {
+func byteString(c *fields.Coder, value *string) {
 	bytes := []byte(*value)
 	c.Blob(&bytes)
 	if !c.Writing() {
@@ -48,8 +48,8 @@ func (r *RemoveTopicRecord) Key() Key { return KeyRemoveTopic }
 // Version is 0.
 func (r *RemoveTopicRecord) Version() int16 { return 0 }
 
-func (r *RemoveTopicRecord) fields(c *schema.Coder, _ int16) {
-	schema.UUID(c, &r.TopicID)
+func (r *RemoveTopicRecord) fields(c *fields.Coder, _ int16) {
+	fields.UUID(c, &r.TopicID)
 	c.Tags()
 }
 
@@ -99,37 +99,37 @@ func (r *PartitionRecord) Version() int16 {
 	return 1
 }
 
-func (r *PartitionRecord) fields(c *schema.Coder, version int16) {
-	schema.Int32(c, &r.PartitionID)
-	schema.UUID(c, &r.TopicID)
+func (r *PartitionRecord) fields(c *fields.Coder, version int16) {
+	fields.Int32(c, &r.PartitionID)
+	fields.UUID(c, &r.TopicID)
 	brokers(c, &r.Replicas)
 	brokers(c, &r.ISR)
 	brokers(c, &r.RemovingReplicas)
 	brokers(c, &r.AddingReplicas)
-	schema.Int32(c, &r.Leader)
-	schema.Int32(c, &r.LeaderEpoch)
-	schema.Int32(c, &r.PartitionEpoch)
+	fields.Int32(c, &r.Leader)
+	fields.Int32(c, &r.LeaderEpoch)
+	fields.Int32(c, &r.PartitionEpoch)
 	if version >= 1 {
 		directories(c, &r.Directories)
 	}
-	optional := []schema.Tagged{
-		schema.Tag(0, r.RecoveryState != Recovered, &r.RecoveryState, schema.Int8),
+	optional := []fields.Tagged{
+		fields.Tag(0, r.RecoveryState != Recovered, &r.RecoveryState, fields.Int8),
 	}
 	if version >= 2 {
 		optional = append(optional,
-			schema.Tag(1, r.ELR != nil, &r.ELR, brokersOrNull),
-			schema.Tag(2, r.LastKnownELR != nil, &r.LastKnownELR, brokersOrNull))
+			fields.Tag(1, r.ELR != nil, &r.ELR, brokersOrNull),
+			fields.Tag(2, r.LastKnownELR != nil, &r.LastKnownELR, brokersOrNull))
 	}
 	c.Tags(optional...)
 }
 
 // brokers encodes or decodes a non-nullable array of broker IDs.
-func brokers(c *schema.Coder, ids *[]kafka.BrokerID) {
-	schema.Array(c, ids, 4, schema.Int32)
+func brokers(c *fields.Coder, ids *[]kafka.BrokerID) {
+	fields.Array(c, ids, 4, fields.Int32)
 }
 
-func brokersOrNull(c *schema.Coder, ids *[]kafka.BrokerID) {
-	schema.NullableArray(c, ids, 4, schema.Int32)
+func brokersOrNull(c *fields.Coder, ids *[]kafka.BrokerID) {
+	fields.NullableArray(c, ids, 4, fields.Int32)
 }
 
 // LeaderUnchanged, in a PartitionChangeRecord, leaves the leader as it is.
@@ -174,28 +174,28 @@ func (r *PartitionChangeRecord) Version() int16 {
 	return 0
 }
 
-func (r *PartitionChangeRecord) fields(c *schema.Coder, version int16) {
+func (r *PartitionChangeRecord) fields(c *fields.Coder, version int16) {
 	if !c.Writing() {
 		r.Leader, r.RecoveryState = LeaderUnchanged, RecoveryUnchanged
 	}
-	schema.Int32(c, &r.PartitionID)
-	schema.UUID(c, &r.TopicID)
-	replicas := func(tag int, ids *[]kafka.BrokerID) schema.Tagged {
-		return schema.Tag(tag, *ids != nil, ids, brokersOrNull)
+	fields.Int32(c, &r.PartitionID)
+	fields.UUID(c, &r.TopicID)
+	replicas := func(tag int, ids *[]kafka.BrokerID) fields.Tagged {
+		return fields.Tag(tag, *ids != nil, ids, brokersOrNull)
 	}
-	optional := []schema.Tagged{
+	optional := []fields.Tagged{
 		replicas(0, &r.ISR),
-		schema.Tag(1, r.Leader != LeaderUnchanged, &r.Leader, schema.Int32),
+		fields.Tag(1, r.Leader != LeaderUnchanged, &r.Leader, fields.Int32),
 		replicas(2, &r.Replicas),
 		replicas(3, &r.RemovingReplicas),
 		replicas(4, &r.AddingReplicas),
-		schema.Tag(5, r.RecoveryState != RecoveryUnchanged, &r.RecoveryState, schema.Int8),
+		fields.Tag(5, r.RecoveryState != RecoveryUnchanged, &r.RecoveryState, fields.Int8),
 	}
 	if version >= 2 {
 		optional = append(optional, replicas(6, &r.ELR), replicas(7, &r.LastKnownELR))
 	}
 	if version >= 1 {
-		optional = append(optional, schema.Tag(8, r.Directories != nil,
+		optional = append(optional, fields.Tag(8, r.Directories != nil,
 			&r.Directories, directoriesOrNull))
 	}
 	c.Tags(optional...)
@@ -213,7 +213,7 @@ func (r *ClearELRRecord) Key() Key { return KeyClearELR }
 // Version is 0.
 func (r *ClearELRRecord) Version() int16 { return 0 }
 
-func (r *ClearELRRecord) fields(c *schema.Coder, _ int16) {
+func (r *ClearELRRecord) fields(c *fields.Coder, _ int16) {
 	c.Text(&r.TopicName)
 	c.Tags()
 }

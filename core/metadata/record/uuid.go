@@ -1,6 +1,6 @@
 package record
 
-import "odradek/core/wire/schema"
+import "odradek/core/wire/fields"
 
 // UUID identifies a topic, a broker incarnation or a log directory.
 type UUID [16]byte
@@ -20,8 +20,8 @@ func UnassignedDirectory() UUID { return UUID{15: 1} }
 func LostDirectory() UUID { return UUID{15: 2} }
 
 // directories encodes or decodes a non-nullable array of directory IDs.
-func directories(c *schema.Coder, ids *[]UUID) { schema.Array(c, ids, len(UUID{}), schema.UUID) }
+func directories(c *fields.Coder, ids *[]UUID) { fields.Array(c, ids, len(UUID{}), fields.UUID) }
 
-func directoriesOrNull(c *schema.Coder, ids *[]UUID) {
-	schema.NullableArray(c, ids, len(UUID{}), schema.UUID)
+func directoriesOrNull(c *fields.Coder, ids *[]UUID) {
+	fields.NullableArray(c, ids, len(UUID{}), fields.UUID)
 }

@@ -46,8 +46,8 @@ type Ancestor struct {
 	Ends []int64 `json:"ends"`
 	// NotBackedUp is set if the bucket had no copy of the topic, which was created empty.
 	NotBackedUp bool `json:"not_backed_up,omitempty"`
-	// Damaged is set if records below Ends are missing, because objects were lost.
-	Damaged bool `json:"damaged,omitempty"`
+	// HasLoss is set if records below Ends are missing, because objects were lost.
+	HasLoss bool `json:"damaged,omitempty"`
 }
 
 // End returns the offset after the ancestor's last restored record in a partition.

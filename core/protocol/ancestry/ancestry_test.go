@@ -15,7 +15,7 @@ import (
 func restoredTwice() Topic {
 	return Topic{ID: [16]byte{3}, Ancestors: []Ancestor{
 		{ID: [16]byte{1}, Ends: []int64{10, 10}},
-		{ID: [16]byte{2}, Ends: []int64{300, 5, 7}, Damaged: true}}}
+		{ID: [16]byte{2}, Ends: []int64{300, 5, 7}, HasLoss: true}}}
 }
 
 func TestShared(t *testing.T) {

@@ -81,7 +81,7 @@ func DecodeCluster(data []byte) (Cluster, error) {
 func EncodeAncestors(ancestors []Ancestor) (data []byte) {
 	for _, a := range ancestors {
 		data = append(data, a.ID[:]...)
-		data = append(data, flags(a.NotBackedUp, a.Damaged))
+		data = append(data, flags(a.NotBackedUp, a.HasLoss))
 		data = binary.AppendUvarint(data, uint64(len(a.Ends)))
 		for _, end := range a.Ends {
 			data = binary.AppendUvarint(data, uint64(end))
@@ -98,7 +98,7 @@ func DecodeAncestors(data []byte) (ancestors []Ancestor, err error) {
 			return nil, ErrMalformed
 		}
 		set := data[idBytes]
-		a := Ancestor{ID: [idBytes]byte(data), NotBackedUp: set&1 != 0, Damaged: set&2 != 0}
+		a := Ancestor{ID: [idBytes]byte(data), NotBackedUp: set&1 != 0, HasLoss: set&2 != 0}
 		var count, end int64
 		if count, data, err = number(data[idBytes+1:]); err != nil {
 			return nil, err

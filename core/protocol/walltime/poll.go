@@ -21,8 +21,8 @@ type Reading struct {
 
 // Poll is the result of requesting the clocks of other nodes. It is zero on a standalone node.
 type Poll struct {
-	// Asked counts the requests.
-	Asked int
+	// Requests counts the requests.
+	Requests int
 	// Abstained counts the responses without a Reading, from Apache Kafka or Odradek 0.4.
 	Abstained int
 	Readings  []Reading
@@ -30,11 +30,11 @@ type Poll struct {
 
 // Confirms reports whether a majority trusts a time, whatever the missing responses are.
 func (p *Poll) Confirms(system Origin) bool {
-	return !system.isUnset() && 2*(1+support(p.Readings, system, DriftMax/2)) > 1+p.Asked
+	return !system.isUnset() && 2*(1+support(p.Readings, system, DriftMax/2)) > 1+p.Requests
 }
 
 // hasQuorum reports whether this node and those that have responded are a majority.
-func (p *Poll) hasQuorum() bool { return 2*(1+p.Abstained+len(p.Readings)) > 1+p.Asked }
+func (p *Poll) hasQuorum() bool { return 2*(1+p.Abstained+len(p.Readings)) > 1+p.Requests }
 
 // elect returns a clock that most clocks agree with: this node's, or else the earliest. An unset
 // clock counts only if all are unset. Without a majority, clocks that have stepped do not count.

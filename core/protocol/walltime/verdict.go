@@ -68,7 +68,7 @@ func (s Status) String() string {
 // Disagrees reports whether an operator must correct a clock.
 func (s Status) Disagrees() bool { return s == Disputed || s == Wrong }
 
-// Verdict is what a Judge has concluded. The zero value trusts every reading.
+// Verdict is what an Arbiter has concluded. The zero value trusts every reading.
 type Verdict struct {
 	Status Status
 	// Baseline is the last trusted time, and Earliest the minimum of that and the other nodes'
@@ -82,7 +82,7 @@ type Verdict struct {
 	Witnessed bool
 }
 
-// Rebased converts v to a monotonic clock that is behind the Judge's by lag.
+// Rebased converts v to a monotonic clock that is behind the Arbiter's by lag.
 func (v Verdict) Rebased(lag time.Duration) Verdict {
 	v.Baseline += Origin(lag.Milliseconds())
 	v.Earliest += Origin(lag.Milliseconds())

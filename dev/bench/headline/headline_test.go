@@ -94,7 +94,7 @@ func newRunner(t *testing.T, script string) *runner {
 	page := filepath.Join(root, pageFile)
 	binary := filepath.Join(root, "odradek")
 	suite.NoError(t, os.MkdirAll(filepath.Dir(page), 0o755),
-		os.WriteFile(page, []byte("before\n"+beginMarker+endMarker+"after\n"), 0o644),
+		os.WriteFile(page, []byte("before\n"+beginMarker+transactionMarker+"after\n"), 0o644),
 		os.WriteFile(binary, []byte(script), 0o755))
 	return &runner{root: root, binary: binary, results: results{}, log: t.Output(),
 		setup: setup{Machine: "this", Kafka: "4.4.0"}}
@@ -169,7 +169,7 @@ func TestUnknownRowAndMissingMarker(t *testing.T) {
 	if _, err := parseNames("lz4,lz5"); err == nil || !strings.Contains(err.Error(), `"lz5"`) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := replaceTable(endMarker+beginMarker, ""); err == nil {
+	if _, err := replaceTable(transactionMarker+beginMarker, ""); err == nil {
 		t.Error("accepted markers in the wrong order")
 	}
 }

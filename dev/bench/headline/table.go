@@ -8,19 +8,19 @@ import (
 
 // The markers around the table in pageFile.
 const (
-	beginMarker = "<!-- begin of make headline -->\n"
-	endMarker   = "<!-- end of make headline -->\n"
+	beginMarker       = "<!-- begin of make headline -->\n"
+	transactionMarker = "<!-- end of make headline -->\n"
 )
 
 // replaceTable replaces the text between the markers.
 func replaceTable(page, table string) (string, error) {
 	before, rest, _ := strings.Cut(page, beginMarker)
-	_, after, found := strings.Cut(rest, endMarker)
+	_, after, found := strings.Cut(rest, transactionMarker)
 	if !found {
 		return "", fmt.Errorf("%s must have the lines %q and %q", pageFile,
-			strings.TrimSpace(beginMarker), strings.TrimSpace(endMarker))
+			strings.TrimSpace(beginMarker), strings.TrimSpace(transactionMarker))
 	}
-	return before + beginMarker + "\n" + table + "\n" + endMarker + after, nil
+	return before + beginMarker + "\n" + table + "\n" + transactionMarker + after, nil
 }
 
 // table returns the lines in Markdown, followed by their sources. If those differ, each line has

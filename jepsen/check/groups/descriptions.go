@@ -107,7 +107,7 @@ func checkValidMemberEpoch(v *view) []finding {
 		}
 		if a := v.receivedHigherEpoch(d); a != nil {
 			all = append(all, found([]int{a.ID, d.ID}, "%s received epoch %d in operation %d, but the "+
-				"group epoch was later %d (description %d)", a.Member, a.Told, a.ID, d.Epoch, d.ID))
+				"group epoch was later %d (description %d)", a.Member, a.ResponseEpoch, a.ID, d.Epoch, d.ID))
 		}
 	}
 	return all
@@ -115,7 +115,7 @@ func checkValidMemberEpoch(v *view) []finding {
 
 // receivedHigherEpoch returns a request that completed before d began and returned a member epoch
 // above d's group epoch, or nil.
-func (v *view) receivedHigherEpoch(d *Description) *Ask {
+func (v *view) receivedHigherEpoch(d *Description) *Request {
 	if v.history.Rules.Vanishes {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (v *view) receivedHigherEpoch(d *Description) *Ask {
 		if a.Call >= d.Call {
 			return nil
 		}
-		if a.Consumer && a.confirmed() && a.Kind != Leaves && a.Return < d.Call && a.Told > d.Epoch {
+		if a.Consumer && a.confirmed() && a.Kind != Leaves && a.Return < d.Call && a.ResponseEpoch > d.Epoch {
 			return a
 		}
 	}

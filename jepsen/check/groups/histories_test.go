@@ -127,7 +127,7 @@ func parseHistory(t *testing.T, script string) *History {
 			h.Rules.Vanishes = true
 		case "joins", "syncs", "beats", "leaves":
 			kinds := map[string]Kind{"joins": Joins, "syncs": Syncs, "beats": Beats, "leaves": Leaves}
-			h.Asks = append(h.Asks, l.ask(kinds[verb]))
+			h.Requests = append(h.Requests, l.request(kinds[verb]))
 		case "owns":
 			from, to := l.between("at")
 			h.Tenures = append(h.Tenures, Tenure{"g", MemberID(l.words[1]), l.has("consumer"),
@@ -170,11 +170,11 @@ func parseHistory(t *testing.T, script string) *History {
 	return h
 }
 
-func (l *line) ask(kind Kind) Ask {
-	a := Ask{Operation: l.operation(), Kind: kind, Group: "g", Member: MemberID(l.words[1]),
+func (l *line) request(kind Kind) Request {
+	a := Request{Operation: l.operation(), Kind: kind, Group: "g", Member: MemberID(l.words[1]),
 		Instance: InstanceID(l.values["instance"]), Consumer: l.has("consumer"), Code: l.code(),
-		Given: l.has("given"),
-		Asked: Epoch(l.number("asked", 0)), Told: Epoch(l.number("told", 0)),
+		Given:        l.has("given"),
+		RequestEpoch: Epoch(l.number("asked", 0)), ResponseEpoch: Epoch(l.number("told", 0)),
 		Session: l.millis("session"), Rebalance: l.millis("rebalance")}
 	if l.has("orders") {
 		a.Subscribed = []kafka.TopicID{{modelTopic}}
@@ -183,9 +183,9 @@ func (l *line) ask(kind Kind) Ask {
 		a.Subscribed = []kafka.TopicID{}
 	}
 	if l.has("ms") {
-		sent, answered := l.between("ms")
-		a.Sent, a.Answered = time.Duration(sent)*time.Millisecond,
-			time.Duration(answered)*time.Millisecond
+		sent, received := l.between("ms")
+		a.Sent, a.Received = time.Duration(sent)*time.Millisecond,
+			time.Duration(received)*time.Millisecond
 	}
 	return a
 }
@@ -213,10 +213,10 @@ func (l *line) description() Description {
 // The parser must not silently drop a script's fields.
 func TestScriptsAreRead(t *testing.T) {
 	h := parseHistory(t, "beats m1 at=3..4 id=7 asked=2 told=2 consumer= ms=10..20 session=500")
-	want := Ask{Operation: check.Operation{ID: 7, Call: 3, Return: 4, Outcome: check.OK}, Kind: Beats,
-		Group: "g", Member: "m1", Consumer: true, Asked: 2, Told: 2, Sent: 10 * time.Millisecond,
-		Answered: 20 * time.Millisecond, Session: 500 * time.Millisecond}
-	if diff := cmp.Diff(fmt.Sprint(want), fmt.Sprint(h.Asks[0])); diff != "" {
+	want := Request{Operation: check.Operation{ID: 7, Call: 3, Return: 4, Outcome: check.OK}, Kind: Beats,
+		Group: "g", Member: "m1", Consumer: true, RequestEpoch: 2, ResponseEpoch: 2, Sent: 10 * time.Millisecond,
+		Received: 20 * time.Millisecond, Session: 500 * time.Millisecond}
+	if diff := cmp.Diff(fmt.Sprint(want), fmt.Sprint(h.Requests[0])); diff != "" {
 		t.Error(diff)
 	}
 }

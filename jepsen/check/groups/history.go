@@ -38,8 +38,8 @@ const (
 	Leaves
 )
 
-// Ask is a member's request to its coordinator, with the response.
-type Ask struct {
+// Request is a member's request to its coordinator, with the response.
+type Request struct {
 	check.Operation
 	Kind     Kind
 	Group    Group
@@ -49,14 +49,14 @@ type Ask struct {
 	Given bool
 	// Consumer is set for the consumer protocol.
 	Consumer bool
-	// Asked is the epoch in the request, and Told the epoch in a successful response.
-	Asked, Told Epoch
+	// RequestEpoch is the epoch in the request, and ResponseEpoch the epoch in a successful response.
+	RequestEpoch, ResponseEpoch Epoch
 	// Subscribed is the member's subscription, or nil if the request omits it.
 	Subscribed []kafka.TopicID
 	// Code is the response's error code, or None if there was no response.
 	Code kafka.ErrorCode
-	// Sent and Answered are the times of the call and the return, relative to the start of the run.
-	Sent, Answered time.Duration
+	// Sent and Received are the times of the call and the return, relative to the start of the run.
+	Sent, Received time.Duration
 	// Owes is set if the member may have partitions to revoke after this response, including
 	// revocations requested in a lost response. Consumer protocol only.
 	Owes bool
@@ -65,7 +65,7 @@ type Ask struct {
 }
 
 // confirmed reports whether the response confirms that the member belongs to the group.
-func (a *Ask) confirmed() bool {
+func (a *Request) confirmed() bool {
 	return a.Outcome != check.Unknown && (a.Code == kafka.None ||
 		a.Kind == Beats && !a.Consumer && a.Code == kafka.ErrRebalanceInProgress)
 }
@@ -204,11 +204,11 @@ type Settlement struct {
 // Load records how long a restarted coordinator took to serve a group.
 type Load struct {
 	Group Group
-	// Began is when the broker came back. Answered is when it first served an OffsetFetch for the
+	// Began is when the broker came back. Served is when it first served an OffsetFetch for the
 	// group, or negative if it never did.
-	Began, Answered time.Duration
-	Bound           time.Duration
-	// Code is the last error before Answered.
+	Began, Served time.Duration
+	Bound         time.Duration
+	// Code is the last error before Served.
 	Code kafka.ErrorCode
 }
 
@@ -236,7 +236,7 @@ type Coordinator struct {
 // History holds the members' operations and their results, in any order.
 type History struct {
 	Rules        Rules
-	Asks         []Ask
+	Requests     []Request
 	Tenures      []Tenure
 	Commits      []Commit
 	Reads        []Read

@@ -56,11 +56,11 @@ func (v *view) run(verdict *check.Verdict) {
 	}
 }
 
-func violation(name, promise string, group Group, f finding) check.Verdict {
+func violation(name, guarantee string, group Group, f finding) check.Verdict {
 	about := fmt.Sprintf("group %s", group)
 	return check.Verdict{Result: check.Fail, Violations: []check.Violation{{
 		Check: name, Sentence: about + ": " + f.sentence, Operations: f.operations,
-		About: about, Expected: promise, Came: f.sentence}}}
+		About: about, Expected: guarantee, Came: f.sentence}}}
 }
 
 // addOpen records the reasons why a group's history is inconclusive.

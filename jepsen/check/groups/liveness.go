@@ -72,7 +72,7 @@ func checkUnseenZero(v *view) []finding {
 func checkCoordinatorLoads(v *view) []finding {
 	var all []finding
 	for _, l := range v.loads {
-		if l.Answered < 0 || l.Answered > l.Began+l.Bound {
+		if l.Served < 0 || l.Served > l.Began+l.Bound {
 			all = append(all, found(nil, "%v after a restart, the coordinator still returns %v",
 				l.Bound, l.Code))
 		}

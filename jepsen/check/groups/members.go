@@ -83,12 +83,12 @@ func checkEpochMonotonic(v *view) []finding {
 // 1.
 func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 	var all []finding
-	var last *Ask // the completed request with the highest epoch
-	var pending []*Ask
+	var last *Request // the completed request with the highest epoch
+	var pending []*Request
 	replaced := v.consumer && v.history.Rules.Vanishes
 	for _, a := range l.requests {
 		for len(pending) > 0 && pending[0].Return < a.Call {
-			if last == nil || pending[0].Told >= last.Told {
+			if last == nil || pending[0].ResponseEpoch >= last.ResponseEpoch {
 				last = pending[0]
 			}
 			pending = pending[1:]
@@ -99,13 +99,13 @@ func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 		if a.Outcome != check.OK || a.Code != kafka.None || a.Kind == Leaves {
 			continue
 		}
-		if last != nil && a.Told < last.Told {
+		if last != nil && a.ResponseEpoch < last.ResponseEpoch {
 			all = append(all, found([]int{last.ID, a.ID}, "%s received epoch %d in operation %d, and "+
-				"later epoch %d in operation %d", l.member, last.Told, last.ID, a.Told, a.ID))
+				"later epoch %d in operation %d", l.member, last.ResponseEpoch, last.ID, a.ResponseEpoch, a.ID))
 		}
 		if a.Consumer || a.Kind == Syncs { // an unsynced classic generation can be lost in a crash
 			pending = append(pending, a)
-			slices.SortFunc(pending, func(a, b *Ask) int { return cmp.Compare(a.Return, b.Return) })
+			slices.SortFunc(pending, func(a, b *Request) int { return cmp.Compare(a.Return, b.Return) })
 		}
 	}
 	return all
@@ -125,21 +125,21 @@ func (v *view) checkGenerations() []finding {
 		if a.Kind == Joins && v.history.duringLoading(a) {
 			continue
 		}
-		if s := best.before(a.Call); s != nil && a.Told < s.Told {
+		if s := best.before(a.Call); s != nil && a.ResponseEpoch < s.ResponseEpoch {
 			all = append(all, found([]int{s.ID, a.ID}, "generation %d was synced by %s (operation %d, "+
 				"completed at event %d), but %s later received generation %d (operation %d, sent at event %d)",
-				s.Told, s.Member, s.ID, s.Return, a.Member, a.Told, a.ID, a.Call))
+				s.ResponseEpoch, s.Member, s.ID, s.Return, a.Member, a.ResponseEpoch, a.ID, a.Call))
 		}
 	}
 	return all
 }
 
 // syncHistory holds the SyncGroup requests that raised the highest generation, sorted by return.
-type syncHistory []*Ask
+type syncHistory []*Request
 
 // before returns the request with the highest generation that completed before an event, or nil.
-func (r syncHistory) before(at check.Event) *Ask {
-	i, _ := slices.BinarySearchFunc(r, at, func(a *Ask, at check.Event) int {
+func (r syncHistory) before(at check.Event) *Request {
+	i, _ := slices.BinarySearchFunc(r, at, func(a *Request, at check.Event) int {
 		return cmp.Compare(a.Return, at)
 	})
 	if i == 0 {
@@ -151,16 +151,16 @@ func (r syncHistory) before(at check.Event) *Ask {
 // synchronised returns the generations that are certainly in the log, each with the first SyncGroup
 // that confirmed it.
 func (v *view) synchronised() syncHistory {
-	var all []*Ask
+	var all []*Request
 	for _, a := range v.requests {
 		if a.Kind == Syncs && a.Outcome == check.OK && a.Code == kafka.None {
 			all = append(all, a)
 		}
 	}
-	slices.SortFunc(all, func(a, b *Ask) int { return cmp.Compare(a.Return, b.Return) })
+	slices.SortFunc(all, func(a, b *Request) int { return cmp.Compare(a.Return, b.Return) })
 	var rising syncHistory
 	for _, a := range all {
-		if len(rising) == 0 || a.Told > rising[len(rising)-1].Told {
+		if len(rising) == 0 || a.ResponseEpoch > rising[len(rising)-1].ResponseEpoch {
 			rising = append(rising, a)
 		}
 	}
@@ -193,7 +193,7 @@ func (v *view) checkGroupEpochs() []finding {
 // its state or reused its random numbers.
 func checkUniqueIDs(v *view) []finding {
 	var all []finding
-	given := map[MemberID]*Ask{}
+	given := map[MemberID]*Request{}
 	for _, a := range v.requests {
 		if !a.Given {
 			continue
@@ -235,7 +235,7 @@ func checkStaticIdentity(v *view) []finding {
 // successAfter finds a successful request or commit that a member sent after an event.
 func (v *view) successAfter(l *memberHistory, after check.Event) (operation int, kind string) {
 	// A consumer-protocol member that rejoins at epoch 0 may have reclaimed the instance ID.
-	if slices.ContainsFunc(l.requests, func(a *Ask) bool {
+	if slices.ContainsFunc(l.requests, func(a *Request) bool {
 		return a.Consumer && a.Kind == Joins && a.Call > l.first
 	}) {
 		return 0, ""
@@ -259,7 +259,7 @@ func (v *view) checkMemberExpiry() []finding {
 	var all []finding
 	for _, l := range v.members {
 		synced := Epoch(-1)
-		var alive *Ask // the last request that certainly renewed the session
+		var alive *Request // the last request that certainly renewed the session
 		for _, a := range l.requests {
 			if a.Kind == Leaves && a.Outcome == check.Unknown {
 				break // the leave may take effect at any later time
@@ -273,10 +273,10 @@ func (v *view) checkMemberExpiry() []finding {
 				alive, synced = nil, -1
 			case a.Code == kafka.ErrUnknownMemberID:
 				if alive != nil && alive.Return < a.Call && !v.replaced(l, a.Return) &&
-					a.Answered < alive.Sent+min(alive.Session, alive.Rebalance) {
+					a.Received < alive.Sent+min(alive.Session, alive.Rebalance) {
 					all = append(all, found([]int{alive.ID, a.ID}, "%s was a member at %v (operation %d) and "+
 						"unknown at %v (operation %d), but its session timeout is %v and its rebalance timeout is "+
-						"%v", l.member, alive.Sent, alive.ID, a.Answered, a.ID,
+						"%v", l.member, alive.Sent, alive.ID, a.Received, a.ID,
 						alive.Session, alive.Rebalance))
 				}
 				alive = nil
@@ -285,11 +285,11 @@ func (v *view) checkMemberExpiry() []finding {
 			case a.Kind == Syncs:
 				// The session timeout may count from the earlier JoinGroup, so this request does not prove a
 				// renewal.
-				alive, synced = nil, a.Told
+				alive, synced = nil, a.ResponseEpoch
 			case a.Owes:
 				// the member must revoke partitions, and the timeout for that may have started long before
 				alive = nil
-			case a.Consumer || a.Told == synced:
+			case a.Consumer || a.ResponseEpoch == synced:
 				alive = a
 			}
 		}
@@ -300,7 +300,7 @@ func (v *view) checkMemberExpiry() []finding {
 // replaced reports whether another member with the same instance ID may have replaced l before an
 // event.
 func (v *view) replaced(l *memberHistory, before check.Event) bool {
-	return l.instance != "" && slices.ContainsFunc(v.requests, func(a *Ask) bool {
+	return l.instance != "" && slices.ContainsFunc(v.requests, func(a *Request) bool {
 		return a.Instance == l.instance && a.Member != l.member && a.Kind == Joins && a.Call < before
 	})
 }

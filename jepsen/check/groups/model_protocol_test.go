@@ -17,7 +17,7 @@ func (m *model) join(c *modelClient) {
 	}
 	id, instance := c.id, c.instance
 	var f *modelFlight
-	f = m.request(c, Joins, func(a *Ask) {
+	f = m.request(c, Joins, func(a *Request) {
 		for other, member := range m.members {
 			if instance != "" && member.instance == instance && other != id {
 				if m.consumer {
@@ -39,7 +39,7 @@ func (m *model) join(c *modelClient) {
 		member.seen = m.now
 		if m.consumer {
 			m.reconcile(member, nil)
-			a.Told = member.epoch
+			a.ResponseEpoch = member.epoch
 			return
 		}
 		member.joining, member.synced = f, false
@@ -47,7 +47,7 @@ func (m *model) join(c *modelClient) {
 			m.preparing = m.now
 		}
 		f.held = true
-	}, func(a *Ask) {
+	}, func(a *Request) {
 		if m.consumer {
 			m.handleHeartbeatResponse(c, a)
 			return
@@ -59,8 +59,8 @@ func (m *model) join(c *modelClient) {
 			return
 		}
 		// The response carries the generation that the member joined.
-		a.Told = member.epoch
-		c.epoch = a.Told
+		a.ResponseEpoch = member.epoch
+		c.epoch = a.ResponseEpoch
 	})
 }
 
@@ -88,7 +88,7 @@ func (m *model) complete() {
 func (m *model) sync(c *modelClient) {
 	id, epoch := c.id, c.epoch
 	var given []kafka.Partition
-	m.request(c, Syncs, func(a *Ask) {
+	m.request(c, Syncs, func(a *Request) {
 		member := m.members[id]
 		switch {
 		case member == nil:
@@ -101,14 +101,14 @@ func (m *model) sync(c *modelClient) {
 			a.Code = kafka.ErrRebalanceInProgress
 			return
 		}
-		member.seen, a.Told = m.now, epoch
+		member.seen, a.ResponseEpoch = m.now, epoch
 		for p := range kafka.Partition(modelPartitions) {
 			if m.targetOwner(p) == id {
 				given = append(given, p)
 			}
 		}
 		member.owned = given
-	}, func(a *Ask) {
+	}, func(a *Request) {
 		if a.Code != kafka.None {
 			m.handleError(c, a.Code)
 			return
@@ -133,7 +133,7 @@ func (m *model) handleError(c *modelClient, code kafka.ErrorCode) {
 func (m *model) heartbeat(c *modelClient) {
 	id, epoch := c.id, c.epoch
 	owned := m.ownedBy(c)
-	m.request(c, Beats, func(a *Ask) {
+	m.request(c, Beats, func(a *Request) {
 		member := m.members[id]
 		switch {
 		case member == nil:
@@ -143,16 +143,16 @@ func (m *model) heartbeat(c *modelClient) {
 		case m.consumer:
 			member.seen = m.now
 			m.reconcile(member, owned)
-			a.Told = member.epoch
+			a.ResponseEpoch = member.epoch
 		case member.epoch != epoch:
 			a.Code = kafka.ErrIllegalGeneration
 		case m.preparing != 0:
 			member.seen = m.now
 			a.Code = kafka.ErrRebalanceInProgress
 		default:
-			member.seen, a.Told = m.now, epoch
+			member.seen, a.ResponseEpoch = m.now, epoch
 		}
-	}, func(a *Ask) {
+	}, func(a *Request) {
 		switch {
 		case m.consumer:
 			m.handleHeartbeatResponse(c, a)
@@ -201,12 +201,12 @@ func (m *model) reconcile(member *modelMember, reported []kafka.Partition) {
 }
 
 // handleHeartbeatResponse applies a ConsumerGroupHeartbeat response at the client.
-func (m *model) handleHeartbeatResponse(c *modelClient, a *Ask) {
+func (m *model) handleHeartbeatResponse(c *modelClient, a *Request) {
 	if a.Code != kafka.None {
 		m.handleError(c, a.Code)
 		return
 	}
-	c.epoch = a.Told
+	c.epoch = a.ResponseEpoch
 	member := m.members[c.id]
 	if member == nil || member.epoch != c.epoch {
 		c.mustRevoke = true // the response is older than the coordinator's state
@@ -227,13 +227,13 @@ func (m *model) handleHeartbeatResponse(c *modelClient, a *Ask) {
 func (m *model) leave(c *modelClient) {
 	id := c.id
 	m.lose(c)
-	m.request(c, Leaves, func(a *Ask) {
+	m.request(c, Leaves, func(a *Request) {
 		if m.members[id] == nil {
 			a.Code = kafka.ErrUnknownMemberID
 			return
 		}
 		m.remove(id)
-	}, func(*Ask) { c.id = "" })
+	}, func(*Request) { c.id = "" })
 }
 
 // commit sends an OffsetCommit.

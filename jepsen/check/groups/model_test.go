@@ -332,19 +332,19 @@ func (m *model) ownedBy(c *modelClient) []kafka.Partition {
 }
 
 // request records and sends a membership request. process sets the response's error code and epoch.
-func (m *model) request(c *modelClient, kind Kind, process func(a *Ask),
-	respond func(a *Ask)) *modelFlight {
-	index := len(m.h.Asks)
-	m.h.Asks = append(m.h.Asks, Ask{Operation: m.operation(c.process), Kind: kind, Group: "g",
-		Member: c.id, Instance: c.instance, Consumer: m.consumer, Asked: c.epoch,
+func (m *model) request(c *modelClient, kind Kind, process func(a *Request),
+	respond func(a *Request)) *modelFlight {
+	index := len(m.h.Requests)
+	m.h.Requests = append(m.h.Requests, Request{Operation: m.operation(c.process), Kind: kind, Group: "g",
+		Member: c.id, Instance: c.instance, Consumer: m.consumer, RequestEpoch: c.epoch,
 		Session: modelSession, Rebalance: modelRebalance})
-	m.h.Asks[index].Sent = time.Duration(m.now)
+	m.h.Requests[index].Sent = time.Duration(m.now)
 	if kind == Joins {
-		m.h.Asks[index].Subscribed = []kafka.TopicID{{modelTopic}}
+		m.h.Requests[index].Subscribed = []kafka.TopicID{{modelTopic}}
 	}
-	result := Ask{Member: c.id}
+	result := Request{Member: c.id}
 	return m.send(c, func() { process(&result) }, func(lost bool) {
-		a := &m.h.Asks[index]
+		a := &m.h.Requests[index]
 		if lost {
 			c.mustRevoke = true
 			if kind == Joins || kind == Syncs || kind == Leaves {
@@ -353,8 +353,8 @@ func (m *model) request(c *modelClient, kind Kind, process func(a *Ask),
 			}
 			return
 		}
-		a.Return, a.Outcome, a.Answered = m.tick(), check.OK, time.Duration(m.now)
-		a.Code, a.Told, a.Member = result.Code, result.Told, result.Member
+		a.Return, a.Outcome, a.Received = m.tick(), check.OK, time.Duration(m.now)
+		a.Code, a.ResponseEpoch, a.Member = result.Code, result.ResponseEpoch, result.Member
 		if a.Code != kafka.None {
 			a.Outcome = check.Failed
 		}
@@ -394,7 +394,7 @@ func (m *model) describe() {
 // formatHistory lists a history's operations for failure messages.
 func formatHistory(h *History) string {
 	text := ""
-	for _, a := range h.Asks {
+	for _, a := range h.Requests {
 		text += fmt.Sprintf("%+v\n", a)
 	}
 	for _, a := range h.Tenures {

@@ -180,11 +180,11 @@ func checkFencedCommit(v *view) []finding {
 			effect = "took effect"
 		}
 		s := generations.before(c.Call)
-		if s != nil && s.Told > c.Epoch && !v.consumer && !v.history.Rules.Vanishes {
+		if s != nil && s.ResponseEpoch > c.Epoch && !v.consumer && !v.history.Rules.Vanishes {
 			all = append(all, found([]int{s.ID, c.ID}, "%s: commit %d of %s %s at generation %d, but it "+
 				"was sent (event %d) after %s had synced generation %d (operation %d, completed at event %d)",
 				v.partitionName(c.Partition), c.ID, c.Member, effect, c.Epoch, c.Call,
-				s.Member, s.Told, s.ID, s.Return))
+				s.Member, s.ResponseEpoch, s.ID, s.Return))
 			continue
 		}
 		if end := v.removalBefore(c); end != nil {
@@ -204,12 +204,12 @@ func checkFencedCommit(v *view) []finding {
 // If the coordinator reloads earlier, the member is restored until its session expires, so such a
 // removal does not count. This is safe, because the member's partitions cannot be reassigned
 // without the next generation.
-func (v *view) removalBefore(c *Commit) *Ask {
+func (v *view) removalBefore(c *Commit) *Request {
 	l := v.byMember[c.Member]
 	if l == nil {
 		return nil
 	}
-	var end *Ask
+	var end *Request
 	for _, a := range l.requests {
 		removed := a.Outcome == check.OK && a.Kind == Leaves && a.Code == kafka.None ||
 			a.Outcome == check.Failed && (a.Code == kafka.ErrUnknownMemberID ||

@@ -74,7 +74,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 // after returns a successful operation that follows the whole history.
 func after(h *History) check.Operation {
 	last := check.Event(0)
-	for _, a := range h.Asks {
+	for _, a := range h.Requests {
 		last = max(last, a.Call)
 		if a.Return != check.Never {
 			last = max(last, a.Return)
@@ -113,17 +113,17 @@ func plantTwoOwners(_ chooser, h *History) bool {
 }
 
 func plantOldEpoch(_ chooser, h *History) bool {
-	for i := range h.Asks {
-		a := &h.Asks[i]
-		if a.Kind != Beats || a.Outcome != check.OK || a.Told < 2 {
+	for i := range h.Requests {
+		a := &h.Requests[i]
+		if a.Kind != Beats || a.Outcome != check.OK || a.ResponseEpoch < 2 {
 			continue
 		}
 		again := *a
 		again.Operation = after(h)
-		again.Told--
+		again.ResponseEpoch--
 		again.Session = 0 // so that checkMemberExpiry ignores this request
-		h.Asks = append(h.Asks, again)
-		return !slices.ContainsFunc(h.Asks, func(b Ask) bool {
+		h.Requests = append(h.Requests, again)
+		return !slices.ContainsFunc(h.Requests, func(b Request) bool {
 			return b.Member == a.Member && b.Kind == Joins && b.Call > a.Call
 		})
 	}
@@ -143,12 +143,12 @@ func plantOldGroup(_ chooser, h *History) bool {
 }
 
 func plantSameID(_ chooser, h *History) bool {
-	for i := range h.Asks {
-		if a := &h.Asks[i]; a.Kind == Joins && a.Outcome == check.OK {
+	for i := range h.Requests {
+		if a := &h.Requests[i]; a.Kind == Joins && a.Outcome == check.OK {
 			a.Given = true
 			again := *a
 			again.Operation = after(h)
-			h.Asks = append(h.Asks, again)
+			h.Requests = append(h.Requests, again)
 			return true
 		}
 	}
@@ -160,8 +160,8 @@ func plantSameInstance(_ chooser, h *History) bool {
 	for _, a := range v.members {
 		for _, b := range v.members {
 			if a.first < b.requests[0].Call && b.first < a.last && a.requests[0].Call < b.requests[0].Call {
-				for i := range h.Asks {
-					if one := &h.Asks[i]; one.Member == a.member || one.Member == b.member {
+				for i := range h.Requests {
+					if one := &h.Requests[i]; one.Member == a.member || one.Member == b.member {
 						one.Instance = "same"
 					}
 				}
@@ -175,8 +175,8 @@ func plantSameInstance(_ chooser, h *History) bool {
 }
 
 func plantUnknown(_ chooser, h *History) bool {
-	for i := range h.Asks {
-		a := &h.Asks[i]
+	for i := range h.Requests {
+		a := &h.Requests[i]
 		if a.Kind != Beats || a.Outcome != check.OK || a.Code != kafka.None || a.Owes ||
 			a.Instance != "" || !a.Consumer {
 			continue
@@ -184,18 +184,18 @@ func plantUnknown(_ chooser, h *History) bool {
 		again := *a
 		again.Operation = after(h)
 		again.Outcome, again.Code = check.Failed, kafka.ErrUnknownMemberID
-		again.Answered = a.Sent + min(a.Session, a.Rebalance) - 1
-		for _, b := range h.Asks {
+		again.Received = a.Sent + min(a.Session, a.Rebalance) - 1
+		for _, b := range h.Requests {
 			if b.Member == a.Member && b.Call > a.Call {
 				return false
 			}
 		}
-		if slices.ContainsFunc(h.Asks[:i], func(b Ask) bool {
+		if slices.ContainsFunc(h.Requests[:i], func(b Request) bool {
 			return b.Member == a.Member && b.Kind == Leaves
 		}) {
 			return false
 		}
-		h.Asks = append(h.Asks, again)
+		h.Requests = append(h.Requests, again)
 		return true
 	}
 	return false
@@ -309,7 +309,7 @@ func plantRejectedCommitSeen(_ chooser, h *History) bool {
 }
 
 func plantCommitAfterLeave(_ chooser, h *History) bool {
-	for _, a := range h.Asks {
+	for _, a := range h.Requests {
 		if a.Kind == Leaves && a.Outcome == check.OK {
 			h.Commits = append(h.Commits, Commit{Operation: after(h), Group: "g", Member: a.Member,
 				Consumer: a.Consumer, Epoch: 1000, Partition: partition(0), Value: Value{3, "zombie"}})
@@ -320,10 +320,10 @@ func plantCommitAfterLeave(_ chooser, h *History) bool {
 }
 
 func plantOldGeneration(_ chooser, h *History) bool {
-	for _, a := range h.Asks {
-		if a.Kind == Syncs && a.Outcome == check.OK && a.Told > 1 {
+	for _, a := range h.Requests {
+		if a.Kind == Syncs && a.Outcome == check.OK && a.ResponseEpoch > 1 {
 			h.Commits = append(h.Commits, Commit{Operation: after(h), Group: "g", Member: a.Member,
-				Epoch: a.Told - 1, Partition: partition(0), Value: Value{3, "zombie"}})
+				Epoch: a.ResponseEpoch - 1, Partition: partition(0), Value: Value{3, "zombie"}})
 			return true
 		}
 	}
@@ -356,6 +356,6 @@ func plantUnseen(_ chooser, h *History) bool {
 }
 
 func plantLateLoad(_ chooser, h *History) bool {
-	h.Loads = append(h.Loads, Load{Group: "g", Answered: 2 * time.Second, Bound: time.Second})
+	h.Loads = append(h.Loads, Load{Group: "g", Served: 2 * time.Second, Bound: time.Second})
 	return true
 }

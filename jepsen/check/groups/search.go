@@ -56,7 +56,7 @@ func (v *view) crossCheck(r *register, s check.Search, verdict *check.Verdict,
 	searched.Operations += len(operations)
 	result := s.Order(registerModel(), operations)
 	disagree := func(sentence string) {
-		verdict.Add(violation(check.SecondOpinion, check.SecondOpinionPromise, v.group,
+		verdict.Add(violation(check.SecondOpinion, check.SecondOpinionGuarantee, v.group,
 			found(nil, "%s: %s", v.partitionName(r.partition), sentence)))
 	}
 	switch {

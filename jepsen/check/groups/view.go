@@ -15,7 +15,7 @@ type view struct {
 	history *History
 	// consumer and classic record which protocols the members use.
 	consumer, classic bool
-	requests          []*Ask // sorted by call
+	requests          []*Request // sorted by call
 	tenures           []*Tenure
 	commits           []*Commit
 	descriptions      []*Description // sorted by return
@@ -34,8 +34,8 @@ type memberHistory struct {
 	member   MemberID
 	instance InstanceID
 	consumer bool
-	requests []*Ask    // sorted by call
-	commits  []*Commit // successful commits, sorted by call
+	requests []*Request // sorted by call
+	commits  []*Commit  // successful commits, sorted by call
 	// first is the earliest event at which the membership was certainly persisted, or check.Never.
 	first check.Event
 	// last is when the member sent its last request or commit that confirmed the membership.
@@ -53,9 +53,9 @@ func views(h *History) []*view {
 		}
 		return v
 	}
-	for i := range h.Asks {
-		v := of(h.Asks[i].Group)
-		v.requests = append(v.requests, h.asEvidence(&h.Asks[i]))
+	for i := range h.Requests {
+		v := of(h.Requests[i].Group)
+		v.requests = append(v.requests, h.asEvidence(&h.Requests[i]))
 	}
 	for i := range h.Tenures {
 		of(h.Tenures[i].Group).tenures = append(of(h.Tenures[i].Group).tenures, &h.Tenures[i])
@@ -96,7 +96,7 @@ func views(h *History) []*view {
 //
 // Limit of G-SingleOwner: A successful classic Heartbeat does not confirm ownership while the
 // group's coordinator is loading or has been replaced.
-func (h *History) asEvidence(a *Ask) *Ask {
+func (h *History) asEvidence(a *Request) *Request {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a
 	}
@@ -105,7 +105,7 @@ func (h *History) asEvidence(a *Ask) *Ask {
 	return &unchecked
 }
 
-func (h *History) duringLoading(a *Ask) bool {
+func (h *History) duringLoading(a *Request) bool {
 	overlaps := func(l Loading) bool { return a.Call < l.To && l.From < a.Return }
 	return slices.ContainsFunc(h.Loading, overlaps) ||
 		slices.ContainsFunc(h.Coordinators[a.Group].Loading, overlaps)
@@ -113,7 +113,7 @@ func (h *History) duringLoading(a *Ask) bool {
 
 // derive sorts the operations and builds the member histories.
 func (v *view) derive() {
-	slices.SortFunc(v.requests, func(a, b *Ask) int { return cmp.Compare(a.Call, b.Call) })
+	slices.SortFunc(v.requests, func(a, b *Request) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortFunc(v.tenures, func(a, b *Tenure) int { return cmp.Compare(a.Begin, b.Begin) })
 	slices.SortFunc(v.commits, func(a, b *Commit) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortFunc(v.takes, func(a, b *Take) int { return cmp.Compare(a.At, b.At) })
@@ -151,7 +151,7 @@ func (m *memberHistory) derive() {
 		if a.confirmed() && (a.Kind == Syncs || a.Consumer && a.Kind <= Beats) {
 			m.first = min(m.first, a.Return)
 		}
-		if a.confirmed() && a.Kind != Leaves && a.Told > 0 {
+		if a.confirmed() && a.Kind != Leaves && a.ResponseEpoch > 0 {
 			m.last = max(m.last, a.Call)
 		}
 	}
@@ -196,7 +196,7 @@ func (m *memberHistory) memberships(mixedGroup bool) []span {
 		case !a.confirmed() || a.Kind == Leaves:
 		case now.from == check.Never && (a.Consumer || a.Kind == Syncs):
 			now.from = a.Return
-		case now.from < a.Call && a.Told > 0:
+		case now.from < a.Call && a.ResponseEpoch > 0:
 			now.to = a.Call
 		}
 	}
@@ -230,11 +230,11 @@ func (v *view) confirmedUntil(t *Tenure) check.Event {
 // confirmsTenure reports whether a successful response to the request proves that no other member
 // owns t's partition. A JoinGroup response proves nothing: the request carries no generation, and a
 // delayed duplicate of an older JoinGroup may have started a newer generation.
-func (a *Ask) confirmsTenure(t *Tenure) bool {
+func (a *Request) confirmsTenure(t *Tenure) bool {
 	if t.Consumer {
-		return a.Kind == Beats && a.Asked > 0
+		return a.Kind == Beats && a.RequestEpoch > 0
 	}
-	return a.Kind == Beats && a.Asked == t.Epoch
+	return a.Kind == Beats && a.RequestEpoch == t.Epoch
 }
 
 func (v *view) partitionName(p kafka.TopicPartition) string {

@@ -65,7 +65,7 @@ func (a *analysis) checkFinalScan() {
 		case e.lastRead > scan.call:
 		case e.offset >= c.to && !isDue:
 		case !isCutOff && (e.offset < c.from || a.mayOmit(scan, e)):
-			e.excused = true
+			e.exempt = true
 		case e.offset < c.to || e.offset >= c.limit:
 			a.lose(e, about(e).with(scan).withDeadline(e, scan), "it is missing from %s", scan)
 		}
@@ -101,7 +101,7 @@ func (a *analysis) checkReads() {
 		}
 		for e := range a.omissions(c.op, c.from, c.to) {
 			if a.mayOmit(c.op, e) {
-				e.excused = true
+				e.exempt = true
 			} else if !e.lost && !returnedOffset(c.op, e.offset) {
 				a.reportSkip(c.op, e)
 				break
@@ -212,7 +212,7 @@ func (a *analysis) accountForRecords() {
 			}
 		case !e.txn.isCommitted():
 			a.records.Uncommitted++
-		case e.excused || isDeleted || (e.offset != noOffset && e.offset < a.highestStart):
+		case e.exempt || isDeleted || (e.offset != noOffset && e.offset < a.highestStart):
 			a.records.Removed++
 		case e.offset >= unreadFrom:
 			a.records.Unconfirmed++
@@ -264,7 +264,7 @@ func (a *analysis) accountForRecords() {
 func (a *analysis) isExposed(e *entry) bool {
 	scan := a.finalScan
 	isScanned := scan != nil && scan.call > a.lastFault && e.offset >= scan.offset
-	return !e.survived && !isScanned && e.txn.isCommitted() && !e.excused && e.offset >= a.highestStart
+	return !e.survived && !isScanned && e.txn.isCommitted() && !e.exempt && e.offset >= a.highestStart
 }
 
 // unplaced returns an entry for an acknowledged record whose offset is unknown, and reports it if

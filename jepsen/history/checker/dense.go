@@ -63,7 +63,7 @@ func (a *analysis) checkGaps() {
 
 // checkLength finds a gap that no read spans, if the log is longer than all sends together.
 func (a *analysis) checkLength() {
-	// A deletion allows any number of copies; see mayForgetProducer.
+	// A deletion allows any number of copies; see mayExpireProducer.
 	mayHaveOthers := a.rules.Foreign || len(a.gaps) > 0 || a.deletableBy(never) > a.first
 	if mayHaveOthers || len(a.examples) > 0 {
 		return

@@ -55,13 +55,13 @@ func counterexampleFigure(anomaly Anomaly) *figure {
 			}
 		}
 	}
-	f.say("%s in %s: %s.", anomaly.Name, anomaly.Partition, anomaly.Message)
+	f.note("%s in %s: %s.", anomaly.Name, anomaly.Partition, anomaly.Message)
 	size := fmt.Sprintf("%d of %s", len(proof.operations()), plural(f.run.operations, "operation"))
 	if anomaly.Nonlinearizable {
-		f.say("Minimal counterexample, %s. Porcupine finds no order that a log allows. "+
+		f.note("Minimal counterexample, %s. Porcupine finds no order that a log allows. "+
 			"The states list only the records concerned.", size)
 	} else {
-		f.say("The evidence, %s. This guarantee is outside Porcupine's model, "+
+		f.note("The evidence, %s. This guarantee is outside Porcupine's model, "+
 			"so no step is marked as invalid.", size)
 	}
 	return f
@@ -81,7 +81,7 @@ func (a *analysis) excerptFigure(center int) *figure {
 	for i := first; i < last; i++ {
 		f.members = append(f.members, &a.claims[i])
 	}
-	f.say("%s: %d of its %d appends and reads. Operations without a known effect are left out.",
+	f.note("%s: %d of its %d appends and reads. Operations without a known effect are left out.",
 		a.title, last-first, len(a.claims))
 	f.lookAhead()
 	if f.solve() != porcupine.Ok {
@@ -90,7 +90,7 @@ func (a *analysis) excerptFigure(center int) *figure {
 	return f
 }
 
-func (f *figure) say(format string, args ...any) {
+func (f *figure) note(format string, args ...any) {
 	f.Caption = append(f.Caption, readable.Escape(fmt.Sprintf(format, args...), ""))
 }
 
@@ -116,7 +116,7 @@ func (f *figure) draw(out io.Writer) error {
 	}
 	_, info := porcupine.CheckOperationsVerbose(f.model(), steps, 0)
 	if f.stepsLeft < 0 {
-		f.say("The search for this drawing was cut short, so a longer valid order may exist.")
+		f.note("The search for this drawing was cut short, so a longer valid order may exist.")
 	}
 	info.AddAnnotations(annotations)
 	model := f.model()
@@ -206,7 +206,7 @@ func (f *figure) nearestFaults(ops []porcupine.Operation) []fault {
 func (f *figure) faultAnnotations(ops []porcupine.Operation) []porcupine.Annotation {
 	faults := f.nearestFaults(ops)
 	if len(faults) < len(f.faults) {
-		f.say("The drawing has %d of the %d faults; a list follows the report.",
+		f.note("The drawing has %d of the %d faults; a list follows the report.",
 			len(faults), len(f.faults))
 	}
 	var lanes rows

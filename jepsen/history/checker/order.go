@@ -84,7 +84,7 @@ func (a *analysis) checkProducers() {
 		}
 		if first := a.retries[e.send]; first != nil {
 			original := &entry{offset: first.offset, send: first, acknowledged: true}
-			if !a.mayForgetProducer(original, e) {
+			if !a.mayExpireProducer(original, e) {
 				a.report(Duplicate, about(e).with(first),
 					"%s, but that is a retry of %s, which got offset %d", e, first, first.offset)
 			}
@@ -96,7 +96,7 @@ func (a *analysis) checkProducers() {
 			continue
 		}
 		isInversion := e.acknowledged && e.send.ret < previous.send.call // see checkRealTime
-		if !isInversion && !a.mayForgetProducer(previous, e) {
+		if !isInversion && !a.mayExpireProducer(previous, e) {
 			a.report(NonmonotonicSend, about(e, previous),
 				"one producer sent %s before %s, but %s, and %s",
 				a.quote(e.value), a.quote(previous.value), e, previous)

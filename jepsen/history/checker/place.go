@@ -32,7 +32,7 @@ type entry struct {
 	// they belong to different transactions.
 	matched, anyTxn bool
 	// lost is set once the record is reported as lost, and excused if a read legally omitted it.
-	lost, excused bool
+	lost, exempt bool
 }
 
 // known returns the moment by which the record had certainly been appended.
@@ -329,7 +329,7 @@ func (a *analysis) endBefore(at moment) int64 {
 
 func (p *placer) reportUnexplained(e *entry) {
 	switch o := p.byValue[e.value]; {
-	case o.placed != nil && p.mayForgetProducer(o.placed, e):
+	case o.placed != nil && p.mayExpireProducer(o.placed, e):
 		e.send = o.placed.send
 		e.index = o.placed.index
 		e.txn = o.placed.txn
@@ -346,10 +346,10 @@ func (p *placer) reportUnexplained(e *entry) {
 	}
 }
 
-// mayForgetProducer reports whether the lower of two records of x's idempotent producer may have
+// mayExpireProducer reports whether the lower of two records of x's idempotent producer may have
 // been deleted from a replicated log before the other was appended. A new leader then has no state
 // for the producer, and may append a retry again, as Apache Kafka does.
-func (a *analysis) mayForgetProducer(x, y *entry) bool {
+func (a *analysis) mayExpireProducer(x, y *entry) bool {
 	if x.send.producer == 0 || !a.rules.Stale {
 		return false
 	}

@@ -71,12 +71,12 @@ func (a *analysis) firstOpen(scan *operation) int64 {
 // firstHidingPlace returns the lowest offset at which an unread copy of a transactional batch may
 // have stopped a scan. The copy needs free offsets, where no other read would have met it.
 func (a *analysis) firstHidingPlace(send, scan *operation) int64 {
-	offset := a.firstRoom(send, max(afterRecords(scan), a.endBefore(send.call)))
+	offset := a.firstGap(send, max(afterRecords(scan), a.endBefore(send.call)))
 	for previous := noOffset; offset != previous; {
 		previous = offset
 		for _, read := range a.reads {
 			for a.rulesOut(read, send, scan, offset) {
-				offset = a.firstRoom(send, nextReturned(read, offset))
+				offset = a.firstGap(send, nextReturned(read, offset))
 			}
 		}
 	}
@@ -111,8 +111,8 @@ func nextReturned(read *operation, offset int64) int64 {
 	return max(offset+1, read.records[i].offset) // the records may be out of order
 }
 
-// firstRoom returns the lowest offset, at or above from, at which the log has room for a batch.
-func (a *analysis) firstRoom(send *operation, from int64) int64 {
+// firstGap returns the lowest offset, at or above from, at which the log has room for a batch.
+func (a *analysis) firstGap(send *operation, from int64) int64 {
 	for _, e := range a.log[firstAt(a.log, from):] {
 		if e.offset >= from+int64(len(send.records)) {
 			break

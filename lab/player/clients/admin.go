@@ -102,12 +102,12 @@ func (c *Clients) elect(s *scenario.Statement) error {
 		}
 		err := errorOf(r.Topics[0].Partitions[0].ErrorCode)
 		if errors.Is(err, kafka.ErrElectionNotNeeded) {
-			c.admin.process.Tell("learns that %s needs no %s election", p, s.Get("kind"))
+			c.admin.process.Narrate("learns that %s needs no %s election", p, s.Get("kind"))
 			return nil
 		}
 		return err
 	}
-	c.admin.process.Tell("requests the %s election of a leader for %s", s.Get("kind"), p)
+	c.admin.process.Narrate("requests the %s election of a leader for %s", s.Get("kind"), p)
 	return c.administer(s, "elect a leader of "+p.String(), controllerAttempt(c, request, check))
 }
 

@@ -24,11 +24,11 @@ type namedClient struct {
 	consumer  *consumer
 	// busy is set during a call, such as a commit. patience is the longest timeout of any call,
 	// besides blockMax.
-	busy      bool
-	patience  time.Duration
-	closed    bool
-	lastError error
-	endOffset scenario.Value
+	busy           bool
+	requestTimeout time.Duration
+	closed         bool
+	lastError      error
+	endOffset      scenario.Value
 
 	// turns counts the records without a key that the producer has sent to each topic.
 	turns map[string]int
@@ -82,7 +82,7 @@ func (cl *namedClient) prepare(action string, call func(*task.Task) error) func(
 	return func(t *task.Task) {
 		if err := call(t); err != nil {
 			cl.report(err)
-			cl.process.Tell("fails to %s: %v", action, err)
+			cl.process.Narrate("fails to %s: %v", action, err)
 		}
 		cl.busy = false
 		cl.process.Changed.Broadcast()
@@ -107,7 +107,7 @@ func (c *Clients) awaitIdle(cl *namedClient) error {
 
 // awaitClient waits for something that the client's own timeouts guarantee, provided that it runs.
 func (c *Clients) awaitClient(cl *namedClient, done func() bool) error {
-	limit := cl.patience + 2*blockMax
+	limit := cl.requestTimeout + 2*blockMax
 	ok, err := c.stage.Await(limit, done)
 	if err == nil && !ok {
 		return fmt.Errorf("%s is still paused after %s; heal it first", cl.name, units.Duration(limit))
@@ -159,7 +159,7 @@ func (c *Clients) close(cl *namedClient, _ *scenario.Statement) error {
 	if err := c.awaitTransit(cl); err != nil {
 		return err
 	}
-	cl.process.Tell("has closed")
+	cl.process.Narrate("has closed")
 	cl.node.Kill()
 	return nil
 }
@@ -170,7 +170,7 @@ func (c *Clients) readEndOffset(cl *namedClient, s *scenario.Statement) error {
 	return c.call(cl, "read the end offset of "+partition.String(), func(t *task.Task) error {
 		p := cl.process
 		deadline := t.Now().Plus(blockMax)
-		ask := func(from knownLeader) error {
+		request := func(from knownLeader) error {
 			operation := p.Invoke(eventOn(partition, history.Offsets))
 			read := readOptions{Partition: partition, From: from, Deadline: deadline}
 			end, err := p.ListOffset(t, read, latest)
@@ -180,12 +180,12 @@ func (c *Clients) readEndOffset(cl *namedClient, s *scenario.Statement) error {
 			}
 			operation.Complete(history.Event{End: &end}, nil, false)
 			cl.endOffset = scenario.NumberValue(end)
-			p.Tell("learns from broker-%d that %s ends at offset %d", from.Broker, partition, end)
+			p.Narrate("learns from broker-%d that %s ends at offset %d", from.Broker, partition, end)
 			return nil
 		}
 		if s.Has("from") {
-			return ask(knownLeader{Broker: scenario.NodeID(s.Get("from")), Epoch: -1})
+			return request(knownLeader{Broker: scenario.NodeID(s.Get("from")), Epoch: -1})
 		}
-		return p.WithLeader(t, partition, deadline, ask)
+		return p.WithLeader(t, partition, deadline, request)
 	})
 }

@@ -44,7 +44,7 @@ func New(s *stage.Stage, addMachine AddMachine) *Clients {
 	c.shared = &sharedState{
 		Ledger:  c.ledger,
 		Topics:  map[string]int32{},
-		Story:   func(who, text string) { s.Tell(stage.KindClient, who, text) },
+		Story:   func(who, text string) { s.Narrate(stage.KindClient, who, text) },
 		History: s.Record,
 	}
 	for _, m := range s.Nodes() {

@@ -21,7 +21,7 @@ const pollTimeout = 5 * time.Second
 
 func (c *Clients) addConsumer(s *scenario.Statement) error {
 	config := c.consumerConfig(s)
-	cl := &namedClient{declaration: s, patience: config.SessionTimeout}
+	cl := &namedClient{declaration: s, requestTimeout: config.SessionTimeout}
 	cl.application.Reader = c.ledger.AddConsumer(s.Get("name"), config.Group)
 	for _, name := range s.List("topics") {
 		cl.application.Reader.Subscribe(c.partitionsOf(name)...)
@@ -88,7 +88,7 @@ func (c *Clients) awaitGroup(cl *namedClient) error {
 	})
 	cl.joined = joined && cl.node.Up()
 	if err == nil && !joined {
-		cl.process.Tell("is still waiting for group %s to rebalance", cl.declaration.Get("group"))
+		cl.process.Narrate("is still waiting for group %s to rebalance", cl.declaration.Get("group"))
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func (c *Clients) poll(cl *namedClient, s *scenario.Statement) error {
 		return nil
 	}
 	timeout := cmp.Or(s.Duration("timeout"), pollTimeout)
-	cl.patience = max(cl.patience, timeout)
+	cl.requestTimeout = max(cl.requestTimeout, timeout)
 	return c.call(cl, "poll", func(t *task.Task) error {
 		return cl.consumer.Poll(t, cmp.Or(s.Int("max"), math.MaxInt), timeout, !s.Bool("process"))
 	})
@@ -140,7 +140,7 @@ func (c *Clients) poll(cl *namedClient, s *scenario.Statement) error {
 func (c *Clients) processHeld(cl *namedClient, _ *scenario.Statement) error {
 	return c.call(cl, "process", func(*task.Task) error {
 		if !cl.consumer.ProcessHeld() {
-			cl.process.Tell("has nothing to process")
+			cl.process.Narrate("has nothing to process")
 		}
 		return nil
 	})
@@ -151,7 +151,7 @@ func (c *Clients) consume(cl *namedClient, s *scenario.Statement) error {
 	cl.consumeLine = s.Line
 	cl.consumer.ProcessHeld()
 	cl.application.Continuous = true
-	cl.process.Tell("starts to poll continuously")
+	cl.process.Narrate("starts to poll continuously")
 	cl.wake()
 	if !s.Has("for") {
 		return nil
@@ -159,7 +159,7 @@ func (c *Clients) consume(cl *namedClient, s *scenario.Statement) error {
 	c.stage.After(s.Duration("for"), func() {
 		if cl.consumeLine == s.Line {
 			cl.application.Continuous = false
-			cl.process.Tell("stops polling")
+			cl.process.Narrate("stops polling")
 		}
 	})
 	return nil

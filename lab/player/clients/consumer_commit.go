@@ -22,7 +22,7 @@ func (c *consumer) Commit(t *task.Task) error {
 	deadline := t.Now().Plus(blockMax)
 	err = c.Retry(t, deadline, func() error { return c.sendCommit(t, request, deadline) })
 	if err == nil {
-		c.Tell("commits %s", describeCommit(request))
+		c.Narrate("commits %s", describeCommit(request))
 	}
 	return err
 }
@@ -113,9 +113,9 @@ func (c *consumer) autoCommit(t *task.Task, deadline kafka.Instant) {
 		return
 	}
 	if err := c.sendCommit(t, request, deadline); err != nil {
-		c.Tell("fails to auto-commit: %v", err)
+		c.Narrate("fails to auto-commit: %v", err)
 	} else if !c.app.Continuous {
-		c.Tell("auto-commits %s", describeCommit(request))
+		c.Narrate("auto-commits %s", describeCommit(request))
 	}
 }
 

@@ -78,7 +78,7 @@ func (c *consumer) advance(t *task.Task) error {
 	}
 	switch {
 	case !c.joining && t.Now().Since(c.polledAt) >= c.config.PollIntervalMax:
-		c.Tell("has not polled for %s, and gives up its membership",
+		c.Narrate("has not polled for %s, and gives up its membership",
 			units.Duration(c.config.PollIntervalMax))
 		c.evicted = true
 		_ = c.leave(t) // if that fails, the session expires
@@ -102,7 +102,7 @@ func (c *consumer) handleGroupError(err error) {
 		kafka.ErrGroupIDNotFound:
 		c.evicted = true
 		if !c.joining {
-			c.Tell("learns that it is no longer a member of group %s: %v", c.config.Group, err)
+			c.Narrate("learns that it is no longer a member of group %s: %v", c.config.Group, err)
 			return
 		}
 		if code == kafka.ErrUnknownMemberID {
@@ -113,7 +113,7 @@ func (c *consumer) handleGroupError(err error) {
 		c.fatal = err
 		c.assign(nil)
 		c.app.Report(err)
-		c.Tell("cannot be a member of group %s: %v", c.config.Group, err)
+		c.Narrate("cannot be a member of group %s: %v", c.config.Group, err)
 	}
 }
 
@@ -134,7 +134,7 @@ func (c *consumer) revoke(t *task.Task, keep []ledger.Partition) bool {
 	c.autoCommit(t, c.sessionDeadline())
 	c.revoking = false
 	c.assign(kept)
-	c.Tell("gives up %s", describePartitions(lost))
+	c.Narrate("gives up %s", describePartitions(lost))
 	return true
 }
 
@@ -144,7 +144,7 @@ func (c *consumer) adopt(t *task.Task, partitions []ledger.Partition) (revoked b
 	before := len(c.claims)
 	c.assign(partitions)
 	if len(c.claims) > before {
-		c.Tell("owns %s", describePartitions(c.Assignment()))
+		c.Narrate("owns %s", describePartitions(c.Assignment()))
 	}
 	if c.joining {
 		c.polledAt = t.Now() // an application spends a rebalance inside its poll

@@ -37,26 +37,26 @@ func (c *consumer) Poll(t *task.Task, limit int, timeout time.Duration, hold boo
 	c.polledAt = t.Now()
 	for _, ch := range chunks {
 		err = cmp.Or(err, ch.err)
-		room := limit - len(c.app.Polled)
-		if ch.err != nil || ch.version != ch.claim.version || room == 0 {
+		capacity := limit - len(c.app.Polled)
+		if ch.err != nil || ch.version != ch.claim.version || capacity == 0 {
 			continue
 		}
-		if len(ch.Entries) > room {
-			last := ch.Entries[room-1]
-			ch.Entries = ch.Entries[:room]
+		if len(ch.Entries) > capacity {
+			last := ch.Entries[capacity-1]
+			ch.Entries = ch.Entries[:capacity]
 			ch.Next = ledger.Position{Offset: last.Offset + 1, Epoch: last.Epoch}
 		}
 		ch.claim.moveTo(ch.Next)
 		c.app.Polled = append(c.app.Polled, ch.records()...)
 		if hold && len(ch.Entries) > 0 {
 			c.held = append(c.held, ch)
-			c.Tell("fetches %s, and has yet to process that", ch)
+			c.Narrate("fetches %s, and has yet to process that", ch)
 		} else {
 			c.deliver(ch, "reads")
 		}
 	}
 	if err == nil && len(c.app.Polled) == 0 {
-		c.tellNothing(chunks)
+		c.narrateNothing(chunks)
 	}
 	return err
 }
@@ -105,7 +105,7 @@ func (c *consumer) runClaim(t *task.Task, cl *claim) {
 		if err != nil {
 			cl.stuck = err
 			c.app.Report(err)
-			c.Tell("cannot read %s: %v", cl.partition, err)
+			c.Narrate("cannot read %s: %v", cl.partition, err)
 		}
 		c.Await(t, kafka.Never, func() bool { return cl.revoked || wanted() })
 		ch := c.read(t, cl, kafka.Never)
@@ -219,14 +219,14 @@ func (c *consumer) deliver(ch chunk, verb string) {
 	}
 	c.app.Reader.Move(c.Name, ch.claim.partition, ch.Next)
 	if repeated > 0 {
-		c.Tell("%s %s; %d redelivered", verb, ch, repeated)
+		c.Narrate("%s %s; %d redelivered", verb, ch, repeated)
 	} else if notable {
-		c.Tell("%s %s", verb, ch)
+		c.Narrate("%s %s", verb, ch)
 	}
 }
 
-// tellNothing explains an empty poll.
-func (c *consumer) tellNothing(chunks []chunk) {
+// narrateNothing explains an empty poll.
+func (c *consumer) narrateNothing(chunks []chunk) {
 	reason := ""
 	if len(chunks) == 0 {
 		reason = ": it has no partitions"
@@ -240,7 +240,7 @@ func (c *consumer) tellNothing(chunks []chunk) {
 				ch.claim.partition, ch.Limit)
 		}
 	}
-	c.Tell("reads nothing%s", reason)
+	c.Narrate("reads nothing%s", reason)
 }
 
 func (ch chunk) records() (records []*ledger.Record) {

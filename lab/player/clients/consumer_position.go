@@ -32,7 +32,7 @@ func (c *consumer) Seek(t *task.Task, partition ledger.Partition, offset int64) 
 			return err
 		}
 	}
-	c.Tell("seeks to offset %d of %s", offset, partition)
+	c.Narrate("seeks to offset %d of %s", offset, partition)
 	c.jump(cl, ledger.Position{Offset: offset, Epoch: -1})
 	return nil
 }
@@ -48,7 +48,7 @@ func (c *consumer) locate(t *task.Task, cl *claim, r readOptions) error {
 			return err
 		}
 		if committed.Offset >= 0 {
-			c.Tell("resumes %s at the committed offset %d", cl.partition, committed.Offset)
+			c.Narrate("resumes %s at the committed offset %d", cl.partition, committed.Offset)
 			c.jump(cl, committed)
 			return nil
 		}
@@ -71,10 +71,10 @@ func (c *consumer) reset(t *task.Task, cl *claim, r readOptions) error {
 		return err
 	}
 	if cl.located {
-		c.Tell("finds offset %d of %s out of range, and resets to the %s offset, %d",
+		c.Narrate("finds offset %d of %s out of range, and resets to the %s offset, %d",
 			cl.position.Offset, cl.partition, c.config.Reset, offset)
 	} else if offset > 0 {
-		c.Tell("starts %s at the %s offset, %d", cl.partition, c.config.Reset, offset)
+		c.Narrate("starts %s at the %s offset, %d", cl.partition, c.config.Reset, offset)
 	}
 	c.jump(cl, ledger.Position{Offset: offset, Epoch: -1})
 	return nil
@@ -117,7 +117,7 @@ func (c *consumer) handleTruncation(t *task.Task, cl *claim, r readOptions,
 	case end.Offset < 0:
 		return c.reset(t, cl, r)
 	}
-	c.Tell("detects that %s was truncated, and goes back from offset %d to %d",
+	c.Narrate("detects that %s was truncated, and goes back from offset %d to %d",
 		cl.partition, cl.position.Offset, end.Offset)
 	c.jump(cl, end)
 	return nil

@@ -125,8 +125,8 @@ func (p *process) BackoffAfter(failures int) time.Duration {
 	return min(pause*percent/100, backoffMax)
 }
 
-// Tell adds a line about the client to the story.
-func (p *process) Tell(format string, args ...any) {
+// Narrate adds a line about the client to the story.
+func (p *process) Narrate(format string, args ...any) {
 	p.Story(p.Name, fmt.Sprintf(format, args...))
 }
 

@@ -19,7 +19,7 @@ func (c *Clients) addProducer(s *scenario.Statement) error {
 	if !s.Has("request-timeout") {
 		options.RequestTimeout = min(options.RequestTimeout, config.DeliveryTimeout)
 	}
-	cl := &namedClient{declaration: s, patience: config.DeliveryTimeout, turns: map[string]int{}}
+	cl := &namedClient{declaration: s, requestTimeout: config.DeliveryTimeout, turns: map[string]int{}}
 	c.all = append(c.all, cl)
 	boot := func() {
 		source := ledger.Source{
@@ -72,7 +72,7 @@ func (c *Clients) produce(cl *namedClient, s *scenario.Statement) error {
 	cl.producer.Submit(records)
 	cl.wake()
 	if s.Name == "send" {
-		cl.process.Tell("sends %s to %s", describeRecords(records), s.Get("topic"))
+		cl.process.Narrate("sends %s to %s", describeRecords(records), s.Get("topic"))
 		return nil
 	}
 	var counts ledger.Counts
@@ -86,7 +86,7 @@ func (c *Clients) produce(cl *namedClient, s *scenario.Statement) error {
 		return err
 	}
 	if records[0].Bulk {
-		cl.process.Tell("has sent %s", describeCounts(counts))
+		cl.process.Narrate("has sent %s", describeCounts(counts))
 	}
 	return c.awaitTransit(cl)
 }
@@ -122,7 +122,7 @@ func (c *Clients) load(cl *namedClient, s *scenario.Statement) error {
 	}
 	cl.lastError = nil
 	cl.loads++
-	cl.process.Tell("starts to send %s per second to %s for %s",
+	cl.process.Narrate("starts to send %s per second to %s for %s",
 		units.Plural(int64(s.Int("rate")), "record"), s.Get("topic"), units.Duration(s.Duration("for")))
 	began := c.stage.Now()
 	var records []*ledger.Record
@@ -155,7 +155,7 @@ func (cl *namedClient) endLoad(records []*ledger.Record, due int) {
 	if missed := due - len(records); missed > 0 {
 		text += fmt.Sprintf("; it was down for %d more", missed)
 	}
-	cl.process.Tell("ends its load of %s", text)
+	cl.process.Narrate("ends its load of %s", text)
 }
 
 func (c *Clients) awaitLoads(clients ...*namedClient) error {

@@ -99,7 +99,7 @@ func (p *producer) retryOrFail(b *pendingBatch, err error) {
 	}
 	b.readyAt = p.Now().Plus(p.BackoffAfter(b.attempts))
 	if b.readyAt < b.expiresAt {
-		p.tellOnce(q, fmt.Sprint(b.broker, err), "will retry %s: the attempt at broker-%d ended with %v",
+		p.narrateOnce(q, fmt.Sprint(b.broker, err), "will retry %s: the attempt at broker-%d ended with %v",
 			describeRecords(b.records), b.broker, err)
 	}
 	q.remove(b)
@@ -124,7 +124,7 @@ func (p *producer) restartSequence(q *queue) {
 		b.completeOperation(nil, kafka.ErrOutOfOrderSequenceNumber)
 		b.encoded = nil
 	}
-	p.tellOnce(q, "new epoch", "restarts its sequence numbers for %s in producer epoch %d",
+	p.narrateOnce(q, "new epoch", "restarts its sequence numbers for %s in producer epoch %d",
 		q.partition, p.epoch+q.bumps)
 }
 
@@ -133,7 +133,7 @@ func (p *producer) dropHopeless(q *queue) {
 	for before := -1; before != p.pending; {
 		before = p.pending
 		for _, b := range q.front() {
-			if err := p.refusal(b); err != nil {
+			if err := p.rejection(b); err != nil {
 				p.fail(b, err, "")
 			} else if b.expiresAt <= p.Now() {
 				p.fail(b, cmp.Or[error](b.lastError, kafka.ErrRequestTimedOut),
@@ -158,13 +158,13 @@ func (p *producer) acknowledge(b *pendingBatch, offset int64) {
 		b.completeOperation(nil, nil)
 	}
 	p.finish(b, ledger.Acknowledged)
-	p.tellAcknowledged(b, offset)
+	p.narrateAcknowledged(b, offset)
 }
 
 // fail reports an error. after says when the batch expired, if it has.
 func (p *producer) fail(b *pendingBatch, err error, after string) {
 	for _, r := range b.records {
-		r.Refused = after == "" && !retriable(err)
+		r.Rejected = after == "" && !retriable(err)
 	}
 	b.completeOperation(nil, err)
 	p.finish(b, b.failure())
@@ -176,20 +176,20 @@ func (p *producer) fail(b *pendingBatch, err error, after string) {
 		isNumbered := func(other *pendingBatch) bool { return other.encoded != nil }
 		b.queue.hasGap = b.queue.hasGap || !slices.ContainsFunc(b.queue.front(), isNumbered)
 	}
-	p.tellFailed(b, err, after)
+	p.narrateFailed(b, err, after)
 }
 
 // Crash accounts for the records that were pending when the process ended.
 func (p *producer) Crash() {
 	if p.pending > 0 {
-		p.Tell("ends with %s pending", units.Plural(int64(p.pending), "record"))
+		p.Narrate("ends with %s pending", units.Plural(int64(p.pending), "record"))
 	}
 	p.admit()
 	for _, q := range p.queues {
 		for _, b := range slices.Concat(q.inFlight, q.waiting) {
 			b.completeOperation(nil, errEnded)
 			for _, r := range b.records {
-				r.Refused = true
+				r.Rejected = true
 				p.Ledger.Resolve(r, b.failure())
 			}
 		}

@@ -67,7 +67,7 @@ func (p *producer) sendReady() (sent bool) {
 		if !known {
 			if leader.Broker < 0 { // the metadata says so, and is not merely missing
 				b.lastError = kafka.ErrLeaderNotAvailable
-				p.tellOnce(q, "no leader", "waits for a leader of %s", q.partition)
+				p.narrateOnce(q, "no leader", "waits for a leader of %s", q.partition)
 			}
 			continue
 		}
@@ -136,7 +136,7 @@ func (p *producer) connect(t *task.Task, broker int32, waiting []*pendingBatch) 
 	for _, b := range waiting {
 		b.lastError = err
 	}
-	p.tellOnce(waiting[0].queue, fmt.Sprint("connect ", broker), "cannot connect to broker-%d", broker)
+	p.narrateOnce(waiting[0].queue, fmt.Sprint("connect ", broker), "cannot connect to broker-%d", broker)
 	p.Refresh()
 	l.failures++
 	t.Sleep(p.BackoffAfter(l.failures))

@@ -10,33 +10,33 @@ import (
 // leaderMove is a change of the broker that acknowledges a partition's records.
 type leaderMove struct{ from, to int32 }
 
-// tellOnce tells of one kind of trouble once until the partition's next acknowledgement. For bulk
+// narrateOnce tells of one kind of trouble once until the partition's next acknowledgement. For bulk
 // records, one partition stands for all that have the same trouble.
-func (p *producer) tellOnce(q *queue, kind, format string, args ...any) {
-	hasTold := func(q *queue) bool { return slices.Contains(q.told, kind) }
-	if hasTold(q) || (q.bulk && slices.ContainsFunc(p.queues, hasTold)) {
+func (p *producer) narrateOnce(q *queue, kind, format string, args ...any) {
+	hasNarrated := func(q *queue) bool { return slices.Contains(q.narrated, kind) }
+	if hasNarrated(q) || (q.bulk && slices.ContainsFunc(p.queues, hasNarrated)) {
 		return
 	}
-	q.told = append(q.told, kind)
-	p.Tell(format, args...)
+	q.narrated = append(q.narrated, kind)
+	p.Narrate(format, args...)
 }
 
-// tellAcknowledged mentions bulk records only if they end trouble or come from a new leader.
-func (p *producer) tellAcknowledged(b *pendingBatch, offset int64) {
+// narrateAcknowledged mentions bulk records only if they end trouble or come from a new leader.
+func (p *producer) narrateAcknowledged(b *pendingBatch, offset int64) {
 	q := b.queue
-	m := leaderMove{q.toldBroker, b.broker}
+	m := leaderMove{q.narratedBroker, b.broker}
 	if m.from != 0 && m.from != m.to && p.firstToMove[m] == nil {
 		p.firstToMove[m] = q
 	}
-	isNews := len(q.told) > 0 || p.firstToMove[m] == q
-	q.told = nil
-	q.toldBroker = b.broker
-	if b.isBulk() && !isNews {
+	isNotable := len(q.narrated) > 0 || p.firstToMove[m] == q
+	q.narrated = nil
+	q.narratedBroker = b.broker
+	if b.isBulk() && !isNotable {
 		return
 	}
 	records := describeRecords(b.records)
 	if p.config.Acks == 0 {
-		p.Tell("sends %s to broker-%d for %s, and expects no response", records, b.broker, q.partition)
+		p.Narrate("sends %s to broker-%d for %s, and expects no response", records, b.broker, q.partition)
 		return
 	}
 	where := q.partition.String()
@@ -46,21 +46,21 @@ func (p *producer) tellAcknowledged(b *pendingBatch, offset int64) {
 	if b.attempts > 1 {
 		where += fmt.Sprint(", attempt ", b.attempts)
 	}
-	p.Tell("gets an ack for %s from broker-%d (%s)", records, b.broker, where)
+	p.Narrate("gets an ack for %s from broker-%d (%s)", records, b.broker, where)
 }
 
-func (p *producer) tellFailed(b *pendingBatch, err error, after string) {
+func (p *producer) narrateFailed(b *pendingBatch, err error, after string) {
 	verdict := "nothing was written"
 	if b.failure() == ledger.Unknown {
 		verdict = "the outcome is unknown"
 	}
 	text := fmt.Sprintf("gives up on %s%s: %v; %s", describeRecords(b.records), after, err, verdict)
 	if b.isBulk() {
-		p.tellOnce(b.queue, verdict+err.Error(), "%s", text)
+		p.narrateOnce(b.queue, verdict+err.Error(), "%s", text)
 		return
 	}
-	p.Tell("%s", text)
-	b.queue.told = nil
+	p.Narrate("%s", text)
+	b.queue.narrated = nil
 }
 
 func (b *pendingBatch) isBulk() bool {

@@ -60,7 +60,7 @@ func (p *producer) Init(t *task.Task) error {
 	}
 	p.fatal = err
 	if err == nil {
-		p.Tell("holds transactional ID %s as producer %d, epoch %d",
+		p.Narrate("holds transactional ID %s as producer %d, epoch %d",
 			p.config.TransactionalID, p.id, p.epoch)
 	}
 	return err
@@ -245,8 +245,8 @@ func (p *producer) spoil(err error) {
 	}
 }
 
-// refusal returns why a batch that has not been sent never can be, or nil.
-func (p *producer) refusal(b *pendingBatch) error {
+// rejection returns why a batch that has not been sent never can be, or nil.
+func (p *producer) rejection(b *pendingBatch) error {
 	switch {
 	case p.config.TransactionalID == "" || b.attempts > 0:
 		return nil

@@ -120,7 +120,7 @@ func (c *Clients) alter(s *scenario.Statement) error {
 		texts = append(texts, setting.Name+"="+setting.Value)
 	}
 	c.declareRules(s.Get("topic"), s.Settings)
-	c.admin.process.Tell("requests %s for %s", strings.Join(texts, " "), s.Get("topic"))
+	c.admin.process.Narrate("requests %s for %s", strings.Join(texts, " "), s.Get("topic"))
 	return c.configure(s, changes...)
 }
 
@@ -165,14 +165,14 @@ func (c *Clients) compact(s *scenario.Statement) error {
 	cleaned := c.cleanedSoFar(topic)
 	if cleaned() {
 		c.admin.lastError = nil
-		c.admin.process.Tell("finds no new records in %s, so the cleaner has nothing to do", topic)
+		c.admin.process.Narrate("finds no new records in %s, so the cleaner has nothing to do", topic)
 		return nil
 	}
 	restore := configChange{Name: lag, Value: nullable(c.topicSetting(topic, lag))}
 	if restore.Value == nil {
 		restore.Op = kmsg.IncrementalAlterConfigOpDelete
 	}
-	c.admin.process.Tell("lowers %s of %s, and waits for the cleaner", lag, topic)
+	c.admin.process.Narrate("lowers %s of %s, and waits for the cleaner", lag, topic)
 	err := c.configure(s, configChange{Name: lag, Value: kmsg.StringPtr("1")})
 	if err != nil || c.admin.lastError != nil {
 		return err
@@ -187,7 +187,7 @@ func (c *Clients) compact(s *scenario.Statement) error {
 	}
 	c.admin.lastError = fmt.Errorf("%w (the cleaner needs a leader, and stops at a segment with "+
 		"uncommitted records or an open transaction)", kafka.ErrRequestTimedOut)
-	c.admin.process.Tell("fails to compact %s: %v", topic, c.admin.lastError)
+	c.admin.process.Narrate("fails to compact %s: %v", topic, c.admin.lastError)
 	return c.adminFailure(s, "compact "+topic)
 }
 

@@ -31,7 +31,7 @@ func (c *Clients) begin(cl *namedClient, _ *scenario.Statement) error {
 	return c.call(cl, "begin a transaction", func(*task.Task) error {
 		err := cl.producer.Begin()
 		if err == nil {
-			cl.process.Tell("begins a transaction")
+			cl.process.Narrate("begins a transaction")
 		}
 		return err
 	})
@@ -57,7 +57,7 @@ func (cl *namedClient) endTransaction(t *task.Task, how history.Func) error {
 	switch {
 	case err == nil:
 		cl.lastError = nil
-		cl.process.Tell("%ss its transaction", how)
+		cl.process.Narrate("%ss its transaction", how)
 	case cl.producer.InDoubt():
 		return fmt.Errorf("%w; the outcome is unknown", err)
 	}
@@ -90,7 +90,7 @@ func (c *Clients) sendOffsets(cl *namedClient, s *scenario.Statement) error {
 		}
 		err = cl.producer.SendOffsets(t, commit)
 		if err == nil {
-			cl.process.Tell("adds %s for group %s to its transaction",
+			cl.process.Narrate("adds %s for group %s to its transaction",
 				describeCommit(commit), commit.Group)
 		}
 		return err

@@ -113,7 +113,7 @@ func (o *Observer) keepCleaned(r *replicaView, former []entry) {
 			diverged = append(diverged, e)
 		}
 	}
-	o.tellRemoval(r, diverged, "has cleaned up %s that the leader of %s lacks")
+	o.narrateRemoval(r, diverged, "has cleaned up %s that the leader of %s lacks")
 }
 
 // saveCleaned saves an entry, and reports whether it diverges from the latest leader's log. Only an

@@ -19,8 +19,8 @@ import (
 type groupView struct {
 	Group
 	coordinator *coordinatorView
-	// told is the last generation whose outcome has been reported.
-	told int32
+	// narrated is the last generation whose outcome has been reported.
+	narrated int32
 }
 
 // classicGroup is a group whose members are not in its records during a rebalance.
@@ -65,13 +65,13 @@ func sampleGroups(o *Observer, c *coordinatorView, machine *group.Coordinator, w
 			o.groups[name] = view
 		}
 		if view.coordinator.node != c.node {
-			o.tell(KindGroup, c.node.Name(), "becomes the coordinator of group %s", readable.Line(name))
+			o.narrate(KindGroup, c.node.Name(), "becomes the coordinator of group %s", readable.Line(name))
 		}
 		view.coordinator = c
 		live := machine.Inspect(name)
 		if written || live.State() != view.State || size != len(view.Members) {
 			copyGroup(o, view, live)
-			o.tellAssignment(view)
+			o.narrateAssignment(view)
 		}
 		if written {
 			offsets := offsetsOf(machine, name)
@@ -159,12 +159,12 @@ func (o *Observer) partitionNames(assigned []record.AssignedPartitions) (names [
 	return names
 }
 
-// tellAssignment reports the outcome of a rebalance, once per generation.
-func (o *Observer) tellAssignment(g *groupView) {
-	if g.State != classic.Stable.String() || g.Generation == g.told {
+// narrateAssignment reports the outcome of a rebalance, once per generation.
+func (o *Observer) narrateAssignment(g *groupView) {
+	if g.State != classic.Stable.String() || g.Generation == g.narrated {
 		return
 	}
-	g.told = g.Generation
+	g.narrated = g.Generation
 	var shares []string
 	for _, m := range g.Members {
 		partitions := cmp.Or(listPartitions(m.Partitions), "nothing")
@@ -174,13 +174,13 @@ func (o *Observer) tellAssignment(g *groupView) {
 	if g.Protocol != string(group.Classic) {
 		counter = "epoch"
 	}
-	o.tell(KindGroup, g.coordinator.node.Name(), "completes %s %d of group %s: %s", counter,
+	o.narrate(KindGroup, g.coordinator.node.Name(), "completes %s %d of group %s: %s", counter,
 		g.Generation, readable.Line(g.Name), strings.Join(shares, "; "))
 }
 
-func (o *Observer) tellRebalance(n *nodeView, name, cause string) {
+func (o *Observer) narrateRebalance(n *nodeView, name, cause string) {
 	if g := o.groups[name]; g != nil && g.coordinator.node != n {
 		return // a coordinator that has been replaced, and does not know it
 	}
-	o.tell(KindGroup, n.Name(), "starts a rebalance of group %s: %s", readable.Line(name), cause)
+	o.narrate(KindGroup, n.Name(), "starts a rebalance of group %s: %s", readable.Line(name), cause)
 }

@@ -14,12 +14,12 @@ func (o *Observer) watchLog(n *nodeView, next env.Log) env.Log {
 			next(level, message, attrs...)
 		}
 		if n.Up() && !n.Doomed() {
-			o.tellLogged(n, message, attrs)
+			o.narrateLogged(n, message, attrs)
 		}
 	}
 }
 
-func (o *Observer) tellLogged(n *nodeView, message string, attrs []any) {
+func (o *Observer) narrateLogged(n *nodeView, message string, attrs []any) {
 	value := func(key string) string {
 		for pair := range slices.Chunk(attrs, 2) {
 			if pair[0] == key {
@@ -30,14 +30,14 @@ func (o *Observer) tellLogged(n *nodeView, message string, attrs []any) {
 	}
 	switch message {
 	case "group rebalance started":
-		o.tellRebalance(n, value("group"), value("cause"))
+		o.narrateRebalance(n, value("group"), value("cause"))
 	case "a log directory is stalled":
-		o.tell(KindDisk, n.Name(), "detects that its disk has stalled")
+		o.narrate(KindDisk, n.Name(), "detects that its disk has stalled")
 	case "found a corrupt batch":
-		o.tell(KindDisk, n.Name(), "finds a corrupt batch at offset %s of %s-%s",
+		o.narrate(KindDisk, n.Name(), "finds a corrupt batch at offset %s of %s-%s",
 			value("offset"), value("topic"), value("partition"))
 	case "repaired a corrupt batch from a peer":
-		o.tell(KindDisk, n.Name(), "repairs the batch at offset %s of %s-%s from another replica",
+		o.narrate(KindDisk, n.Name(), "repairs the batch at offset %s of %s-%s from another replica",
 			value("offset"), value("topic"), value("partition"))
 	}
 }

@@ -16,10 +16,10 @@ import (
 // controllerActor is the actor of every metadata change.
 const controllerActor = "controller"
 
-// When many partitions change at once, changesTold limits the events, and partitionsNamed the names
+// When many partitions change at once, changesNarrated limits the events, and partitionsNamed the names
 // in each.
 const (
-	changesTold     = 6
+	changesNarrated = 6
 	partitionsNamed = 6
 )
 
@@ -38,7 +38,7 @@ func (o *Observer) sampleMetadata(next *image.Image) {
 		return
 	}
 	o.metadata = next
-	o.tellFencing(before, next)
+	o.narrateFencing(before, next)
 	var changes []change
 	for id, p := range partitionsOf(next) {
 		if p.Leader != kafka.NoBroker {
@@ -59,10 +59,10 @@ func (o *Observer) sampleMetadata(next *image.Image) {
 		if m, ok := ledger.MoveOf(next, id); ok && m.IsRunning(next) && !m.IsRunning(before) {
 			name := partitionName(topic, id.Partition)
 			if m.IsAddition() {
-				o.tell(KindISR, controllerActor, "starts to add a replica of %s on %s: %s", name,
+				o.narrate(KindISR, controllerActor, "starts to add a replica of %s on %s: %s", name,
 					o.name(m.Target), m.Detail)
 			} else {
-				o.tell(KindISR, controllerActor, "starts to move %s from %s to %s: %s", name,
+				o.narrate(KindISR, controllerActor, "starts to move %s from %s to %s: %s", name,
 					o.name(m.Source), o.name(m.Target), m.Detail)
 			}
 		}
@@ -74,20 +74,20 @@ func (o *Observer) sampleMetadata(next *image.Image) {
 		}
 		changes[i].partitions = append(changes[i].partitions, partitionName(topic, id.Partition))
 	}
-	o.tellChanges(changes)
+	o.narrateChanges(changes)
 }
 
-func (o *Observer) tellChanges(changes []change) {
+func (o *Observer) narrateChanges(changes []change) {
 	omitted := 0
 	for i, c := range changes {
-		if i < changesTold {
-			o.tell(c.kind, controllerActor, c.format, listPartitions(c.partitions))
+		if i < changesNarrated {
+			o.narrate(c.kind, controllerActor, c.format, listPartitions(c.partitions))
 		} else {
 			omitted += len(c.partitions)
 		}
 	}
 	if omitted > 0 {
-		o.tell(KindISR, controllerActor, "changes the leader or the ISR of %s",
+		o.narrate(KindISR, controllerActor, "changes the leader or the ISR of %s",
 			units.Plural(int64(omitted), "more partition"))
 	}
 }
@@ -99,7 +99,7 @@ func listPartitions(names []string) string {
 	return fmt.Sprintf("%s, %s and %d more partitions", names[0], names[1], len(names)-2)
 }
 
-func (o *Observer) tellFencing(before, next *image.Image) {
+func (o *Observer) narrateFencing(before, next *image.Image) {
 	if len(o.nodes) == 1 {
 		return
 	}
@@ -111,13 +111,13 @@ func (o *Observer) tellFencing(before, next *image.Image) {
 		switch {
 		case old == nil || old.Fenced == b.Fenced:
 		case !b.Fenced:
-			o.tell(KindFencing, controllerActor, "unfences %s", o.name(b.ID))
+			o.narrate(KindFencing, controllerActor, "unfences %s", o.name(b.ID))
 		case old.Epoch != b.Epoch:
-			o.tell(KindFencing, controllerActor, "fences %s, which has restarted", o.name(b.ID))
+			o.narrate(KindFencing, controllerActor, "fences %s, which has restarted", o.name(b.ID))
 		case old.InControlledShutdown:
-			o.tell(KindFencing, controllerActor, "fences %s, which asked to shut down", o.name(b.ID))
+			o.narrate(KindFencing, controllerActor, "fences %s, which asked to shut down", o.name(b.ID))
 		default:
-			o.tell(KindFencing, controllerActor, "fences %s", o.name(b.ID))
+			o.narrate(KindFencing, controllerActor, "fences %s", o.name(b.ID))
 		}
 	}
 }

@@ -50,8 +50,8 @@ func (s session) story() (text string) {
 	return text
 }
 
-// told checks that the story has the parts in this order.
-func (s session) told(parts ...string) {
+// narrated checks that the story has the parts in this order.
+func (s session) narrated(parts ...string) {
 	s.t.Helper()
 	rest := s.story()
 	for _, part := range parts {
@@ -112,7 +112,7 @@ func TestDivergedLeader(t *testing.T) {
 		}})
 	s.equal(s.State().Nodes[0].Fenced, true)
 	s.do("heal", "wait healthy", "elect t-0 preferred")
-	s.told("controller fences broker-1",
+	s.narrated("controller fences broker-1",
 		"elects broker-2 leader of t-0 in epoch 1 (ISR: broker-2, broker-3)",
 		"broker-1 truncates 1 record (k:b) from t-0; it was acknowledged",
 		"adds broker-1 to the ISR", "as the preferred leader")
@@ -121,7 +121,7 @@ func TestDivergedLeader(t *testing.T) {
 func TestRetriedRecordIsNotALoss(t *testing.T) {
 	s := start(t, "topic t", "producer p request-timeout=4s", "produce p t a", "wait 100ms",
 		"isolate broker-1", "produce p t b", "heal", "wait healthy")
-	s.told("broker-1 truncates 1 record (b) from t-0; another replica has")
+	s.narrated("broker-1 truncates 1 record (b) from t-0; another replica has")
 }
 
 func TestPowerLossOnEveryReplica(t *testing.T) {
@@ -136,7 +136,7 @@ func TestLossBelowTheNewLeadersLogStart(t *testing.T) {
 	s := start(t, "nodes 3 controllers=1", "topic t", "producer p acks=1", "isolate broker-1",
 		"produce p t a", "wait leader t-0 == broker-2", "kill broker-1", "produce p t b c",
 		"wait 1s", "delete-records t-0 before=2", "heal", "wait healthy")
-	s.told("broker-2 deletes 2 records (b, c); t-0 now starts at offset 2",
+	s.narrated("broker-2 deletes 2 records (b, c); t-0 now starts at offset 2",
 		"1 record (a)", "it was acknowledged")
 	s.equal(*s.Measures().Lost, 1)
 }
@@ -147,7 +147,7 @@ func TestCleanupOfDivergedRecords(t *testing.T) {
 			"topic t retention.ms=30s unclean.leader.election.enable=true", "producer p", "kill 2",
 			"wait isr t == 1", "produce p t a", "isolate 1", "restart 2", "wait leader t == 2",
 			"producer q bootstrap=broker-2", "produce q t b", cleanup, "wait 40s")
-		s.told("broker-1 has cleaned up 1 record (a) that the leader of t-0 lacks; it was acknowledged")
+		s.narrated("broker-1 has cleaned up 1 record (a) that the leader of t-0 lacks; it was acknowledged")
 		s.do("heal", "wait healthy", "wait lost p == 1", "wait lost q == 0")
 	}
 }
@@ -156,7 +156,7 @@ func TestReassignedReplicaIsDeletedOnce(t *testing.T) {
 	s := start(t, "nodes 3 controllers=1", "topic t on=1,2", "producer p acks=1", "produce p t a",
 		"wait healthy", "isolate 1", "produce p t b", "wait leader t == 2", "reassign t on=2,3",
 		"wait replicas t == 2,3", "heal", "wait healthy", "restart 1", "wait healthy", "wipe 1")
-	s.told("broker-1 deletes 2 records (a, b) of t-0 after a reassignment, " +
+	s.narrated("broker-1 deletes 2 records (a, b) of t-0 after a reassignment, " +
 		"including 2 acknowledged records, of which the partition now lacks 1")
 	s.equal(strings.Count(s.story(), "(a, b)"), 1)
 }
@@ -171,14 +171,14 @@ func TestLostMarker(t *testing.T) {
 			"commit p", "wait 3s", "kill 2", "restart 3", "wait leader t == 3", "wait 2s")
 		s.do(steps...)
 		s.do("heal", "wait healthy")
-		s.told("from t-0; without its commit marker, a transaction is " + want)
+		s.narrated("from t-0; without its commit marker, a transaction is " + want)
 	}
 }
 
 func TestRetriedMarkerIsNotALoss(t *testing.T) {
 	s := start(t, "nodes 3 controllers=1", "topic t on=2,3", "producer p transactional-id=x",
 		"begin p", "produce p t a", "cut 2 3", "commit p", "wipe 2")
-	s.told("(a, commit marker) of t-0 with its disk; another replica has")
+	s.narrated("(a, commit marker) of t-0 with its disk; another replica has")
 }
 
 func TestCorruptionAndWipe(t *testing.T) {
@@ -194,7 +194,7 @@ func TestCorruptionAndWipe(t *testing.T) {
 func TestCompaction(t *testing.T) {
 	s := start(t, "topic t cleanup.policy=compact", "producer p", "produce p t x:1 y:1 x:2 y:null",
 		"compact t", "produce p t z:1", "wait 1s")
-	s.told("broker-1 compacts t-0, removing 2 records (x:1, y:1)")
+	s.narrated("broker-1 compacts t-0, removing 2 records (x:1, y:1)")
 	for i := range 3 {
 		var got []string
 		for _, r := range s.replica(i).Records {
@@ -215,8 +215,8 @@ func TestElection(t *testing.T) {
 	before := s.State().Quorum
 	s.do("isolate controller", "wait 5s")
 	after := s.State().Quorum
-	s.told(before.Leader + " steps down")
-	s.told(fmt.Sprint(after.Leader, " is elected controller in quorum epoch ", after.Epoch))
+	s.narrated(before.Leader + " steps down")
+	s.narrated(fmt.Sprint(after.Leader, " is elected controller in quorum epoch ", after.Epoch))
 	for _, v := range after.Voters {
 		if v.Node == before.Leader {
 			s.equal(v.Role != "leader", true)
@@ -231,7 +231,7 @@ func TestGroups(t *testing.T) {
 		options := " topics=t group=g protocol=" + protocol
 		s := start(t, "topic t partitions=2", "producer p", "produce p t-0 a", "consumer c"+options,
 			"poll c", "commit c", "consumer d"+options, "wait 6s")
-		s.told("group g: member joined", "c has t-0, t-1", "group g: member joined",
+		s.narrated("group g: member joined", "c has t-0, t-1", "group g: member joined",
 			"c has t-0; d has t-1")
 		g := s.State().Groups[0]
 		s.equal([]string{g.Protocol, g.State}, []string{protocol, "Stable"})
@@ -241,7 +241,7 @@ func TestGroups(t *testing.T) {
 		g.Coordinator = ""
 		s.equal(s.State().Groups[0], g)
 		s.do("wait 3s")
-		s.told("becomes the coordinator of group g")
+		s.narrated("becomes the coordinator of group g")
 		s.equal(strings.Contains(s.story(), "__"), false)
 
 		encoded, err := json.Marshal(s.State().State)
@@ -270,25 +270,25 @@ func TestTransactions(t *testing.T) {
 	s.equal(statuses(), []string{"committed", "commit", "open", "Ongoing"})
 	s.do("wait 3s")
 	s.equal(statuses(), []string{"committed", "commit", "aborted", "abort", "CompleteAbort"})
-	s.told("decides to commit the transaction of x", "abort the transaction of x, which has timed out")
+	s.narrated("decides to commit the transaction of x", "abort the transaction of x, which has timed out")
 }
 
 func TestCorruptCopyIsNoSurvivor(t *testing.T) {
 	s := start(t, "topic t replicas=2", "producer p", "produce p t a", "corrupt 2 t", "wipe 1")
-	s.told("loses 1 record (a) of t-0 with its disk; it was acknowledged")
+	s.narrated("loses 1 record (a) of t-0 with its disk; it was acknowledged")
 }
 
 func TestDiskFaultsAreExplained(t *testing.T) {
 	s := start(t, "topic t", "producer p", "produce p t a", "corrupt 1 t", "consumer c topics=t",
 		"poll c", "wait healthy", "stall 2", "produce p t b")
-	s.told("broker-1 finds a corrupt batch at offset 0 of t-0", "broker-1 repairs the batch",
+	s.narrated("broker-1 finds a corrupt batch at offset 0 of t-0", "broker-1 repairs the batch",
 		"broker-2 detects that its disk has stalled")
 }
 
 func TestEqualChangesShareALine(t *testing.T) {
 	s := start(t, "nodes 3 controllers=1", "topic t partitions=12", "reassign t-0 on=1,3,2", "kill 3",
 		"wait fenced 3")
-	s.told("sets the replicas of t-0 to broker-1, broker-3, broker-2",
+	s.narrated("sets the replicas of t-0 to broker-1, broker-3, broker-2",
 		"removes broker-3 from the ISR of t-0, t-1 and 6 more partitions",
 		"elects broker-1 leader of t-2, t-5, t-8, t-11 in epoch 1")
 }
@@ -296,7 +296,7 @@ func TestEqualChangesShareALine(t *testing.T) {
 func TestWipedQuorumStartsANewCluster(t *testing.T) {
 	s := start(t, "nodes 2 controllers=3", "topic t partitions=20", "wipe controllers for 1s",
 		"wait controller != none", "wipe 1 for 1s", "wait 10s")
-	s.told("is elected controller in quorum epoch")
+	s.narrated("is elected controller in quorum epoch")
 	s.do("expect status broker-2 == up") // it keeps its data, because the cluster ID is new
 	s.equal(len(s.State().Partitions), 20)
 	s.do("wipe 2 for 1s", "wait healthy", "topic u")

@@ -28,8 +28,8 @@ const recordsShown = 64
 type Options struct {
 	// Mark returns the client that sent a record, and whether it has been acknowledged so far.
 	Mark func(Stored) Origin
-	// Tell receives each event when it happens.
-	Tell func(Event)
+	// Narrate receives each event when it happens.
+	Narrate func(Event)
 	// ElectsByRule is set if a variant of the protocol chooses the leaders, whatever the ISR.
 	ElectsByRule bool
 }
@@ -273,11 +273,11 @@ func (o *Observer) names(ids []kafka.BrokerID) []string {
 	return names
 }
 
-func (o *Observer) tell(kind Kind, actor, format string, args ...any) {
-	if o.options.Tell == nil {
+func (o *Observer) narrate(kind Kind, actor, format string, args ...any) {
+	if o.options.Narrate == nil {
 		return
 	}
-	o.options.Tell(Event{
+	o.options.Narrate(Event{
 		At:    time.Duration(o.world.Now()),
 		Kind:  kind,
 		Actor: actor,

@@ -54,21 +54,21 @@ func (o *Observer) sampleVoter(n *nodeView) {
 		// Raft needs a vote only until the leader is known, but a reader still wants to see it.
 		n.voter.VotedFor = before.VotedFor
 	}
-	if stored := q.Told(); stored.Epoch == q.Epoch() && stored.Voted != raft.NoVoter() {
+	if stored := q.AnnouncedState(); stored.Epoch == q.Epoch() && stored.Voted != raft.NoVoter() {
 		n.voter.VotedFor = o.name(stored.Voted.ID)
 	}
 	switch {
 	case n.voter.leads() && n.voter.Epoch > o.electedEpoch:
 		o.elected = n
 		o.electedEpoch = n.voter.Epoch
-		o.tellElection(n)
+		o.narrateElection(n)
 	case before.leads() && !n.voter.leads() && len(o.nodes) > 1:
-		o.tell(KindQuorum, n.Name(), "steps down as the controller of quorum epoch %d", before.Epoch)
+		o.narrate(KindQuorum, n.Name(), "steps down as the controller of quorum epoch %d", before.Epoch)
 	}
 }
 
-// tellElection is silent for a sole voter, whose election is a formality.
-func (o *Observer) tellElection(winner *nodeView) {
+// narrateElection is silent for a sole voter, whose election is a formality.
+func (o *Observer) narrateElection(winner *nodeView) {
 	var supporters []string
 	for _, n := range o.nodes {
 		voted := n.voter.Epoch == winner.voter.Epoch && n.voter.VotedFor == winner.Name()
@@ -77,7 +77,7 @@ func (o *Observer) tellElection(winner *nodeView) {
 		}
 	}
 	if !winner.Quorum().SoleVoter() {
-		o.tell(KindQuorum, winner.Name(), "is elected controller in quorum epoch %d (votes: %s)",
+		o.narrate(KindQuorum, winner.Name(), "is elected controller in quorum epoch %d (votes: %s)",
 			winner.voter.Epoch, strings.Join(supporters, ", "))
 	}
 }

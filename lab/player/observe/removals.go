@@ -17,9 +17,9 @@ const (
 	labelRunesMax = 20
 )
 
-// tellRemoval reports records that a replica has lost. The format takes the records and the
+// narrateRemoval reports records that a replica has lost. The format takes the records and the
 // partition's name.
-func (o *Observer) tellRemoval(r *replicaView, removed []entry, format string) {
+func (o *Observer) narrateRemoval(r *replicaView, removed []entry, format string) {
 	if len(removed) == 0 {
 		return
 	}
@@ -28,11 +28,11 @@ func (o *Observer) tellRemoval(r *replicaView, removed []entry, format string) {
 	text += describeLoss(len(removed), acknowledged, missing)
 	switch undone := o.describeLostMarkers(r, removed); {
 	case missing > 0 || undone != "":
-		o.tell(KindLoss, r.node.Name(), "%s%s", text, undone)
+		o.narrate(KindLoss, r.node.Name(), "%s%s", text, undone)
 	case acknowledged > 0:
-		o.tell(KindTruncation, r.node.Name(), "%s; another replica has what was acknowledged", text)
+		o.narrate(KindTruncation, r.node.Name(), "%s; another replica has what was acknowledged", text)
 	default:
-		o.tell(KindTruncation, r.node.Name(), "%s; none was acknowledged", text)
+		o.narrate(KindTruncation, r.node.Name(), "%s; none was acknowledged", text)
 	}
 }
 
@@ -116,18 +116,18 @@ func (r *replicaView) certainEntries() []entry {
 	return r.entries[:flushed]
 }
 
-// tellCompaction reports only for the leader, because the followers do the same.
-func (o *Observer) tellCompaction(r *replicaView, removed []entry) {
+// narrateCompaction reports only for the leader, because the followers do the same.
+func (o *Observer) narrateCompaction(r *replicaView, removed []entry) {
 	if len(removed) > 0 && r.state.Role == replica.Leader.String() {
-		o.tell(KindCleanup, r.node.Name(), "compacts %s, removing %s", r.name(),
+		o.narrate(KindCleanup, r.node.Name(), "compacts %s, removing %s", r.name(),
 			describeEntries(removed))
 	}
 }
 
-// tellDeletion reports only for the leader, like tellCompaction.
-func (o *Observer) tellDeletion(r *replicaView, removed []entry) {
+// narrateDeletion reports only for the leader, like narrateCompaction.
+func (o *Observer) narrateDeletion(r *replicaView, removed []entry) {
 	if len(removed) > 0 && r.state.Role == replica.Leader.String() {
-		o.tell(KindCleanup, r.node.Name(), "deletes %s; %s now starts at offset %d",
+		o.narrate(KindCleanup, r.node.Name(), "deletes %s; %s now starts at offset %d",
 			describeEntries(removed), r.name(), r.state.LogStartOffset)
 	}
 }

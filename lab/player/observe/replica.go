@@ -59,17 +59,17 @@ func (o *Observer) sampleReplica(r *replicaView, live *replica.Replica) {
 	}
 	r.copyState(live)
 	if !reopened && !reset && r.state.LogStartOffset > before.LogStartOffset {
-		o.tellDeletion(r, r.dropDeleted())
+		o.narrateDeletion(r, r.dropDeleted())
 	}
 	switch {
 	case reopened:
-		o.tellRemoval(r, r.beyondEnd(r.reload()), "reopens %[2]s without %[1]s")
+		o.narrateRemoval(r, r.beyondEnd(r.reload()), "reopens %[2]s without %[1]s")
 	case reset:
-		o.tellRemoval(r, r.reload(), "discards %s of %s to replicate it again")
+		o.narrateRemoval(r, r.reload(), "discards %s of %s to replicate it again")
 	case r.state.LogEndOffset < before.LogEndOffset:
-		o.tellRemoval(r, r.beyondEnd(r.reload()), "truncates %s from %s")
+		o.narrateRemoval(r, r.beyondEnd(r.reload()), "truncates %s from %s")
 	case r.segmentsSwapped() || rewritten:
-		o.tellCompaction(r, r.reload())
+		o.narrateCompaction(r, r.reload())
 	case r.state.LogEndOffset > before.LogEndOffset:
 		r.readAppended()
 	}
@@ -89,12 +89,12 @@ func (o *Observer) dropReassigned(n *nodeView) {
 	}
 }
 
-// dropReplica deletes a view, and reports its records as tellRemoval does.
+// dropReplica deletes a view, and reports its records as narrateRemoval does.
 func (o *Observer) dropReplica(r *replicaView, format string) {
 	removed := r.entries
 	r.entries = nil
 	delete(r.node.replicas, r.id)
-	o.tellRemoval(r, removed, format)
+	o.narrateRemoval(r, removed, format)
 }
 
 func (r *replicaView) copyState(live *replica.Replica) {

@@ -53,7 +53,7 @@ func sampleTransactions(o *Observer, c *coordinatorView, machine *txn.Coordinato
 	c.whenReplicated(func() {
 		for _, id := range slices.Sorted(maps.Keys(current)) {
 			if before := o.transactions[id]; before != nil {
-				o.tellTransaction(readable.Line(id), before, current[id])
+				o.narrateTransaction(readable.Line(id), before, current[id])
 			}
 		}
 		maps.DeleteFunc(o.transactions, func(_ string, view *transactionView) bool {
@@ -63,23 +63,23 @@ func sampleTransactions(o *Observer, c *coordinatorView, machine *txn.Coordinato
 	})
 }
 
-// tellTransaction reports the decision, after which the outcome cannot change.
-func (o *Observer) tellTransaction(id string, before, now *transactionView) {
+// narrateTransaction reports the decision, after which the outcome cannot change.
+func (o *Observer) narrateTransaction(id string, before, now *transactionView) {
 	actor := now.coordinator.node.Name()
 	if before.coordinator.node != now.coordinator.node {
-		o.tell(KindTransaction, actor, "becomes the coordinator of transactional ID %s", id)
+		o.narrate(KindTransaction, actor, "becomes the coordinator of transactional ID %s", id)
 	}
 	if before.State != record.Ongoing {
 		return
 	}
 	switch now.State {
 	case record.PrepareCommit, record.CompleteCommit:
-		o.tell(KindTransaction, actor, "decides to commit the transaction of %s", id)
+		o.narrate(KindTransaction, actor, "decides to commit the transaction of %s", id)
 	case record.PrepareAbort, record.CompleteAbort:
 		cause := ""
 		if int64(now.Updated-before.Begun) >= int64(before.TimeoutMs) {
 			cause = ", which has timed out"
 		}
-		o.tell(KindTransaction, actor, "decides to abort the transaction of %s%s", id, cause)
+		o.narrate(KindTransaction, actor, "decides to abort the transaction of %s%s", id, cause)
 	}
 }

@@ -22,7 +22,7 @@ func (o *Observer) Wiped(node *server.Node) {
 	n.voter = Voter{}
 	hasLog := func(other *nodeView) bool { return other.voter.LogEndOffset > 0 }
 	if n.isVoter && !slices.ContainsFunc(o.nodes, hasLog) {
-		o.forgetQuorum()
+		o.resetQuorum()
 	}
 	wasOrphaned := n.orphaned
 	n.orphaned = false
@@ -32,7 +32,7 @@ func (o *Observer) Wiped(node *server.Node) {
 	}
 }
 
-func (o *Observer) forgetQuorum() {
+func (o *Observer) resetQuorum() {
 	o.elected = nil
 	o.electedEpoch = 0
 	if o.hasOrphans() {

@@ -52,8 +52,8 @@ func (s *Stage) explainsHalt(n *server.Node, _ error) bool {
 // noteHalt adds a node's exit to the story.
 func (s *Stage) noteHalt(n *server.Node, reason error) {
 	if reason == nil {
-		s.Tell(KindProcess, n.Name(), "has shut down")
+		s.Narrate(KindProcess, n.Name(), "has shut down")
 	} else {
-		s.Tell(KindProcess, n.Name(), "exits: "+reason.Error())
+		s.Narrate(KindProcess, n.Name(), "exits: "+reason.Error())
 	}
 }

@@ -135,7 +135,7 @@ func (j *Injector) apply(in *injection) (err error) {
 	case "isolate":
 		return j.isolate(in)
 	case "cut":
-		return j.cut(in)
+		return j.blockLinks(in)
 	case "disconnect":
 		return j.disconnect(in)
 	case "delay":

@@ -20,7 +20,7 @@ func (j *Injector) stall(in *injection, m *Machine) {
 	m.DiskSlowed()
 	m.Disk().Stall()
 	j.begin(in, "has a stalled disk", m).undo = func() {
-		j.stage.Tell(KindHeal, m.Name(), "has a working disk again")
+		j.stage.Narrate(KindHeal, m.Name(), "has a working disk again")
 		m.Disk().Resume()
 	}
 }

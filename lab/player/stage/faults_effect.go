@@ -11,9 +11,9 @@ import (
 type effect struct {
 	statement *scenario.Statement
 	targets   []*Machine
-	// cuts is set for a network partition.
-	cuts func(link) bool
-	undo func()
+	// partitions is set for a network partition.
+	partitions func(link) bool
+	undo       func()
 	// recordEnd adds the end to the history.
 	recordEnd func()
 }
@@ -72,7 +72,7 @@ func (j *Injector) announce(in *injection, text string, targets ...*Machine) (en
 	if len(targets) == 1 {
 		actor = targets[0].Name()
 	}
-	j.stage.Tell(KindFault, actor, text)
+	j.stage.Narrate(KindFault, actor, text)
 	return j.stage.beginFault(in.Statement, targets...)
 }
 

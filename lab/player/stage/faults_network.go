@@ -8,21 +8,21 @@ import (
 // link is one direction between two machines.
 type link struct{ from, to *Machine }
 
-// Cut is a link on which no data flows.
-type Cut struct {
+// BlockedLink is a link on which no data flows.
+type BlockedLink struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 }
 
-// Cuts returns the blocked links. A two-way cut has two entries.
-func (j *Injector) Cuts() []Cut {
-	cuts := []Cut{}
+// BlockedLinks returns the blocked links. A two-way cut has two entries.
+func (j *Injector) BlockedLinks() []BlockedLink {
+	blocked := []BlockedLink{}
 	for _, l := range j.links() {
 		if j.blocked[l] {
-			cuts = append(cuts, Cut{From: l.from.Name(), To: l.to.Name()})
+			blocked = append(blocked, BlockedLink{From: l.from.Name(), To: l.to.Name()})
 		}
 	}
-	return cuts
+	return blocked
 }
 
 // links returns the links that can carry data. Clients do not talk to each other.
@@ -40,13 +40,13 @@ func (j *Injector) links() (all []link) {
 // UpdateLinks makes the network agree with the effects. Call it after adding a machine.
 func (j *Injector) UpdateLinks() {
 	for _, l := range j.links() {
-		cut := slices.ContainsFunc(j.effects, func(e *effect) bool { return e.cuts != nil && e.cuts(l) })
+		isBlocked := slices.ContainsFunc(j.effects, func(e *effect) bool { return e.partitions != nil && e.partitions(l) })
 		switch {
-		case cut && !j.blocked[l]:
-			j.stage.World.CutOneWay(l.from.Node, l.to.Node)
+		case isBlocked && !j.blocked[l]:
+			j.stage.World.PartitionOneWay(l.from.Node, l.to.Node)
 			j.blocked[l] = true
-		case !cut && j.blocked[l]:
-			j.stage.World.MendOneWay(l.from.Node, l.to.Node)
+		case !isBlocked && j.blocked[l]:
+			j.stage.World.RepairOneWay(l.from.Node, l.to.Node)
 			delete(j.blocked, l)
 		}
 	}
@@ -90,7 +90,7 @@ func (j *Injector) blocksAny(matches func(link) bool) bool {
 	return false
 }
 
-func (j *Injector) cut(in *injection) error {
+func (j *Injector) blockLinks(in *injection) error {
 	peer, err := j.stage.Select(in.Get("peer"))
 	if err != nil {
 		return err
@@ -100,11 +100,11 @@ func (j *Injector) cut(in *injection) error {
 	if len(targets) == 1 {
 		peers = slices.DeleteFunc(peers, in.selected)
 	}
-	cuts := between(in.selected, peer)
+	blocked := between(in.selected, peer)
 	if in.Bool("one-way") {
-		cuts = func(l link) bool { return in.selected(l.from) && peer(l.to) }
+		blocked = func(l link) bool { return in.selected(l.from) && peer(l.to) }
 	}
-	e := j.partition(in, describeCut(targets, peers, in.Bool("one-way")), cuts)
+	e := j.partition(in, describePartition(targets, peers, in.Bool("one-way")), blocked)
 	if e == nil {
 		return errors.New("there is no link between these targets")
 	}
@@ -112,7 +112,7 @@ func (j *Injector) cut(in *injection) error {
 	return nil
 }
 
-func describeCut(targets, peers []*Machine, oneWay bool) string {
+func describePartition(targets, peers []*Machine, oneWay bool) string {
 	switch {
 	case len(targets) == 1 && oneWay:
 		return "can no longer send to " + machineNames(peers)
@@ -127,14 +127,14 @@ func describeCut(targets, peers []*Machine, oneWay bool) string {
 }
 
 // partition cuts links. It returns nil if there are none to cut.
-func (j *Injector) partition(in *injection, text string, cuts func(link) bool) *effect {
-	if !slices.ContainsFunc(j.links(), cuts) {
+func (j *Injector) partition(in *injection, text string, blocked func(link) bool) *effect {
+	if !slices.ContainsFunc(j.links(), blocked) {
 		return nil
 	}
 	e := j.begin(in, text, j.stage.List(in.selected)...)
-	e.cuts = cuts
+	e.partitions = blocked
 	e.undo = func() {
-		j.stage.Tell(KindHeal, "network", "heals: "+in.Text)
+		j.stage.Narrate(KindHeal, "network", "heals: "+in.Text)
 		j.UpdateLinks()
 	}
 	j.UpdateLinks()
@@ -143,16 +143,16 @@ func (j *Injector) partition(in *injection, text string, cuts func(link) bool) *
 
 // restore removes links from a network partition, and reports whether it had any of them.
 func (j *Injector) restore(e *effect, restored func(link) bool) bool {
-	before := e.cuts
+	before := e.partitions
 	if !slices.ContainsFunc(j.links(), func(l link) bool { return before(l) && restored(l) }) {
 		return false
 	}
-	e.cuts = func(l link) bool { return before(l) && !restored(l) }
-	if !slices.ContainsFunc(j.links(), e.cuts) {
+	e.partitions = func(l link) bool { return before(l) && !restored(l) }
+	if !slices.ContainsFunc(j.links(), e.partitions) {
 		j.end(e)
 		return true
 	}
-	j.stage.Tell(KindHeal, "network", "heals in part: "+e.statement.Text)
+	j.stage.Narrate(KindHeal, "network", "heals in part: "+e.statement.Text)
 	j.UpdateLinks()
 	return true
 }
@@ -168,7 +168,7 @@ func (j *Injector) healBetween(first, second string) error {
 	}
 	err = errors.New("no link between these targets is cut")
 	for _, e := range slices.Clone(j.effects) {
-		if e.cuts != nil && j.restore(e, between(a, b)) {
+		if e.partitions != nil && j.restore(e, between(a, b)) {
 			err = nil
 		}
 	}
@@ -207,7 +207,7 @@ func (j *Injector) delay(in *injection) {
 	}
 	unpin := in.message.pin()
 	j.begin(in, text, target).undo = func() {
-		j.stage.Tell(KindHeal, "network", "lets the delayed message continue")
+		j.stage.Narrate(KindHeal, "network", "lets the delayed message continue")
 		unpin()
 	}
 }

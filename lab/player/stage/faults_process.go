@@ -113,7 +113,7 @@ func (j *Injector) start(m *Machine) {
 	case isStopping(m):
 		j.stage.After(10*time.Millisecond, func() { j.start(m) })
 	case !m.Up():
-		j.stage.Tell(KindHeal, m.Name(), "restarts")
+		j.stage.Narrate(KindHeal, m.Name(), "restarts")
 		j.stage.Charge(startupWork)
 		m.Start()
 	}
@@ -154,7 +154,7 @@ func (j *Injector) pause(in *injection, m *Machine) {
 	resume := m.Pause()
 	j.begin(in, "is paused", m).undo = func() {
 		if m.Up() {
-			j.stage.Tell(KindHeal, m.Name(), "resumes")
+			j.stage.Narrate(KindHeal, m.Name(), "resumes")
 		} else if in.involves(m) {
 			in.message.Drop(false)
 		}

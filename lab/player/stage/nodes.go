@@ -103,7 +103,7 @@ func (s *Stage) adapt(m *Machine, w *env.World) {
 	if s.Protocol != nil {
 		w.Variant = &s.Protocol.Rules
 	}
-	w.Beside = func(t *task.Task, work func()) {
+	w.OnWorker = func(t *task.Task, work func()) {
 		t.Sleep(workerTime)
 		work()
 	}

@@ -32,8 +32,8 @@ type Config struct {
 	Record bool
 	// Mark is passed to the observer.
 	Mark func(observe.Stored) observe.Origin
-	// Tell, if set, receives each line of the story at once.
-	Tell func(Line)
+	// Narrate, if set, receives each line of the story at once.
+	Narrate func(Line)
 }
 
 // Stage is a cluster and its clients' machines.
@@ -105,7 +105,7 @@ func New(ctx context.Context, config Config) *Stage {
 	s.Observer = observe.New(s.World, observe.Options{
 		Mark:         config.Mark,
 		ElectsByRule: s.Protocol != nil && s.Protocol.Elect != nil,
-		Tell:         func(e observe.Event) { s.Tell(string(e.Kind), e.Actor, e.Text) },
+		Narrate:      func(e observe.Event) { s.Narrate(string(e.Kind), e.Actor, e.Text) },
 	})
 	return s
 }

@@ -55,8 +55,8 @@ type Miss struct {
 	Reason string `json:"reason"`
 }
 
-// Tell adds a line to the story. It does not change the run's hash.
-func (s *Stage) Tell(kind, actor, text string) {
+// Narrate adds a line to the story. It does not change the run's hash.
+func (s *Stage) Narrate(kind, actor, text string) {
 	if s.Line == 0 {
 		return
 	}
@@ -84,8 +84,8 @@ func (s *Stage) BeginEpilogue() {
 func (s *Stage) add(line Line) {
 	s.storyBytes += len(line.Text)
 	s.Story = append(s.Story, line)
-	if s.config.Tell != nil {
-		s.config.Tell(line)
+	if s.config.Narrate != nil {
+		s.config.Narrate(line)
 	}
 }
 
@@ -126,7 +126,7 @@ func (s *Stage) beginFault(statement *scenario.Statement, targets ...*Machine) (
 // Miss records that a statement has had no effect, which fails the scenario.
 func (s *Stage) Miss(statement *scenario.Statement, reason string) {
 	s.Missed = append(s.Missed, Miss{Line: statement.Line, Text: statement.Text, Reason: reason})
-	s.Tell(KindFailed, "FAILED",
+	s.Narrate(KindFailed, "FAILED",
 		fmt.Sprintf("line %d: %s: no effect, because %s", statement.Line, statement.Text, reason))
 }
 

@@ -100,7 +100,7 @@ func (t *Traffic) Admit(f *network.Frame) bool {
 		return false
 	}
 	if watched := t.take("watch", m) != nil; watched || stepped {
-		t.stage.Tell(KindMessage, m.To.Name(),
+		t.stage.Narrate(KindMessage, m.To.Name(),
 			"receives from "+m.From.Name()+": "+t.describe(m))
 	}
 	delete(t.pending, f)

@@ -12,8 +12,8 @@ import (
 
 const (
 	rulesMax = 100
-	// toldMax is the number of messages that the story shows for each hold or drop rule.
-	toldMax = 3
+	// narratedMax is the number of messages that the story shows for each hold or drop rule.
+	narratedMax = 3
 )
 
 // ErrNoMessage means that no message arrived for a step.
@@ -117,11 +117,11 @@ func (t *Traffic) report(r *trafficRule, m *message, verb, consequence string) {
 		r.endFault = t.stage.beginFault(r.statement, m.To)
 	}
 	switch {
-	case r.taken <= toldMax:
-		t.stage.Tell(KindFault, "network", fmt.Sprintf("%s %s -> %s: %s%s",
+	case r.taken <= narratedMax:
+		t.stage.Narrate(KindFault, "network", fmt.Sprintf("%s %s -> %s: %s%s",
 			verb, m.From.Name(), m.To.Name(), t.describe(m), consequence))
-	case r.taken == toldMax+1:
-		t.stage.Tell(KindFault, "network",
+	case r.taken == narratedMax+1:
+		t.stage.Narrate(KindFault, "network",
 			fmt.Sprintf("%s further messages (line %d)", verb, r.statement.Line))
 	}
 }
@@ -144,7 +144,7 @@ func (t *Traffic) end(r *trafficRule) {
 		text += "; this releases " + units.Plural(int64(len(held)), "message")
 	}
 	if r.statement.Name == "hold" || r.taken < r.limit {
-		t.stage.Tell(KindHeal, "network", text)
+		t.stage.Narrate(KindHeal, "network", text)
 	}
 	for _, m := range held {
 		m.heldBy = nil

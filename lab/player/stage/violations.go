@@ -18,7 +18,7 @@ func (s *Stage) noteViolation(f *sim.Failure) {
 		return
 	}
 	if len(s.violated) == 0 {
-		s.Tell(KindViolation, f.Who, fmt.Sprintf("violates %s: %s", f.Rule, f.Came))
+		s.Narrate(KindViolation, f.Who, fmt.Sprintf("violates %s: %s", f.Rule, f.Came))
 	}
 	s.violated = append(s.violated, f.Rule)
 	s.Changed()

@@ -60,14 +60,14 @@ func rangeBuffer(s *scene) {
 // idleTimeout checks that transfers outlast a deadline that none can meet.
 func idleTimeout(s *scene) {
 	_, err := s.objects.Put(s.task, env.PutRequest{Key: "a", Data: []byte("1"),
-		Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: patience})
+		Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: timeout})
 	s.expect("put", err, nil)
 	_, err = s.objects.Get(s.task, env.GetRequest{Key: "a", BytesMax: 1,
-		Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: patience})
+		Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: timeout})
 	s.expect("get", err, nil)
 	if reader, ok := s.objects.(env.RangeReader); ok {
 		_, err = reader.GetRange(s.task, env.RangeRequest{Key: "a", Length: 1,
-			Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: patience})
+			Deadline: s.task.Now().Plus(time.Nanosecond), IdleTimeout: timeout})
 		s.expect("get a range", err, nil)
 	}
 }

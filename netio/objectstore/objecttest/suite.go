@@ -53,8 +53,8 @@ func Suite(t *testing.T, run func(t *testing.T, body Body), quirks ...Quirk) {
 	}
 }
 
-// patience turns a hang into a failure.
-const patience = time.Minute
+// timeout turns a hang into a failure.
+const timeout = time.Minute
 
 // scene is one task's view of a case.
 type scene struct {
@@ -64,7 +64,7 @@ type scene struct {
 	quirks  []Quirk
 }
 
-func (s *scene) deadline() kafka.Instant { return s.task.Now().Plus(patience) }
+func (s *scene) deadline() kafka.Instant { return s.task.Now().Plus(timeout) }
 
 // each runs count calls of work concurrently.
 func (s *scene) each(count int, work func(s *scene, i int)) {

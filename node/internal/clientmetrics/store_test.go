@@ -35,7 +35,7 @@ func pushOf(instance string, metrics []byte) *telemetry.Push {
 
 func page(s *Store, now time.Time) string { return strings.Join(s.Lines(now), "") }
 
-func TestRestartingClientLeavesRoomForOthers(t *testing.T) {
+func TestRestartingClientLeavesCapacityForOthers(t *testing.T) {
 	s, now := &Store{LimitBytes: 10_000}, time.Unix(1, 0)
 	for i := range 1000 {
 		push := pushOf(fmt.Sprint(i), gauge("org.x", 1))

@@ -73,7 +73,7 @@ func (p *page) collectGroups(ctx context.Context, shards *ShardHealth) bool {
 // addDiskSpace adds the space of each directory whose file system reports it.
 func (p *page) addDiskSpace(directories []*diskio.Directory) {
 	for _, d := range directories {
-		r, known := d.Room()
+		r, known := d.Space()
 		if !known {
 			continue
 		}
@@ -83,13 +83,13 @@ func (p *page) addDiskSpace(directories []*diskio.Directory) {
 		}
 		p.put(r.Free, "odradek_disk_free_bytes", labels...)
 		p.put(r.Total-r.Reserved, "odradek_disk_total_bytes", labels...)
-		p.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
+		p.put(r.Reserve, "odradek_disk_kept_aside_bytes", labels...)
 		p.put(stats.One(r.Full), "odradek_disk_full", labels...)
 		p.put(stats.One(r.OutOfInodes), "odradek_disk_out_of_inodes", labels...)
 		if r.TotalInodes > 0 {
 			p.put(r.FreeInodes, "odradek_disk_free_inodes", labels...)
 			p.put(r.TotalInodes, "odradek_disk_total_inodes", labels...)
-			p.put(r.AsideInodes, "odradek_disk_kept_aside_inodes", labels...)
+			p.put(r.ReserveInodes, "odradek_disk_kept_aside_inodes", labels...)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (clientClock) Wall() kafka.Timestamp { return kafka.Timestamp(time.Now().Un
 
 // noteEvent passes a broker's truncations to the observers.
 func (c *Cluster) noteEvent(n *server.Node, e cluster.Event) {
-	if e.Kind != broker.LogIsCut {
+	if e.Kind != broker.TruncationEvent {
 		return
 	}
 	for _, o := range c.observers {

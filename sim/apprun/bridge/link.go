@@ -13,7 +13,7 @@ import (
 // connectTimeout is about as long as Linux tries to connect. Clients time out sooner.
 const connectTimeout = 2 * time.Minute
 
-// link joins a client's socket to a connection of the simulated network. It implements env.Door.
+// link joins a client's socket to a connection of the simulated network. It implements env.ConnHandler.
 type link struct {
 	cluster *Cluster
 	process *Process
@@ -153,10 +153,10 @@ func (l *link) backlogged() bool {
 	return l.arrived.size()+l.socket.responses.size() >= bufferBytes
 }
 
-// Opened implements env.Door.
+// Opened implements env.ConnHandler.
 func (l *link) Opened(env.Conn) {}
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (l *link) Received(conn env.Conn, f *env.Frame) {
 	frame := make([]byte, lengthBytes, lengthBytes+len(f.Payload))
 	binary.BigEndian.PutUint32(frame, uint32(len(f.Payload)))
@@ -168,7 +168,7 @@ func (l *link) Received(conn env.Conn, f *env.Frame) {
 	}
 }
 
-// Closed implements env.Door.
+// Closed implements env.ConnHandler.
 func (l *link) Closed(env.Conn, error) { l.arrived.close() }
 
 // end closes the client's socket after the responses that have been passed to it.

@@ -11,8 +11,8 @@ import (
 // bytesMax limits the request size and a connection's unsent bytes.
 const bytesMax = 1 << 20
 
-// Question is a request that awaits its response.
-type Question struct {
+// Request is a request that awaits its response.
+type Request struct {
 	Request     kmsg.Request
 	from        *connection
 	correlation uint32
@@ -22,22 +22,22 @@ type Question struct {
 // connection holds a connection's pending requests, oldest first.
 type connection struct {
 	conn    env.Conn
-	pending []*Question
+	pending []*Request
 }
 
 // Serve listens on an address and calls handle for every request. It panics on a malformed request,
 // which is a bug in the client under test.
-func Serve(w *env.World, at env.Address, handle func(q *Question)) {
+func Serve(w *env.World, at env.Address, handle func(q *Request)) {
 	_, err := w.Network.Listen(at, env.Options{FrameBytesMax: bytesMax, UnsentBytesMax: bytesMax},
-		door(handle))
+		connHandler(handle))
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Answer supplies the response, and may be called after the handler has returned. Responses are
+// Respond supplies the response, and may be called after the handler has returned. Responses are
 // sent in request order.
-func (q *Question) Answer(response kmsg.Response) {
+func (q *Request) Respond(response kmsg.Response) {
 	q.response = response
 	for len(q.from.pending) > 0 && q.from.pending[0].response != nil {
 		first := q.from.pending[0]
@@ -52,24 +52,24 @@ func (q *Question) Answer(response kmsg.Response) {
 	}
 }
 
-// door adapts a request handler to env.Door, the callbacks through which the network reports
+// connHandler adapts a request handler to env.ConnHandler, the callbacks through which the network reports
 // connections and frames.
-type door func(q *Question)
+type connHandler func(q *Request)
 
-// Opened implements env.Door.
-func (door) Opened(c env.Conn) { c.Attach(&connection{conn: c}) }
+// Opened implements env.ConnHandler.
+func (connHandler) Opened(c env.Conn) { c.Attach(&connection{conn: c}) }
 
-// Closed implements env.Door.
-func (door) Closed(env.Conn, error) {}
+// Closed implements env.ConnHandler.
+func (connHandler) Closed(env.Conn, error) {}
 
-// Received implements env.Door.
-func (d door) Received(c env.Conn, frame *env.Frame) {
+// Received implements env.ConnHandler.
+func (d connHandler) Received(c env.Conn, frame *env.Frame) {
 	p := append([]byte(nil), frame.Payload...)
 	frame.Release()
 	request := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(p)))
 	request.SetVersion(int16(binary.BigEndian.Uint16(p[2:])))
 	from := c.Attached().(*connection)
-	q := &Question{Request: request, from: from, correlation: binary.BigEndian.Uint32(p[4:])}
+	q := &Request{Request: request, from: from, correlation: binary.BigEndian.Uint32(p[4:])}
 	from.pending = append(from.pending, q)
 	// skip the header, assuming that the client ID is not null
 	body := p[10+binary.BigEndian.Uint16(p[8:]):]

@@ -24,7 +24,7 @@ const (
 // removeLog removes the directory of a random log from the image, or unmounts its disk.
 func (t *trial) removeLog() {
 	n := t.node
-	logs := slices.DeleteFunc(slices.Clone(n.logs), func(p *logPromise) bool {
+	logs := slices.DeleteFunc(slices.Clone(n.logs), func(p *logGuarantee) bool {
 		return p.state != kept || p.requiredEnd(true) == 0 || !n.isReliedOn(n.metadata, p.id)
 	})
 	if len(logs) == 0 {
@@ -56,9 +56,9 @@ func (n *node) isReliedOn(img *image.Image, id kafka.TopicPartition) bool {
 	return p != nil && (slices.Contains(p.ISR, n.id) || slices.Contains(p.ELR, n.id))
 }
 
-// isDamaged reports whether the files of a log have suffered more than crashes. An empty name
+// isCorrupt reports whether the files of a log have suffered more than crashes. An empty name
 // stands for the metadata log and the other files of the node.
-func (t *trial) isDamaged(dir string) bool {
+func (t *trial) isCorrupt(dir string) bool {
 	if t.node.lostDisk || strings.HasPrefix(t.crash.missing, missingDisk) {
 		return true
 	}
@@ -66,5 +66,5 @@ func (t *trial) isDamaged(dir string) bool {
 		dir = log.DirName(kafka.MetadataTopic, 0)
 	}
 	return t.crash.missing == missingDirectory+dir ||
-		slices.ContainsFunc(t.node.Disks(), func(d *disk.Disk) bool { return d.Damaged(dir) })
+		slices.ContainsFunc(t.node.Disks(), func(d *disk.Disk) bool { return d.IsCorrupt(dir) })
 }

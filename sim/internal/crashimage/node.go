@@ -141,7 +141,7 @@ func (n *node) noteVote() {
 		return
 	}
 	if q := n.shards[0].Quorum(); q != nil && q.Cluster.Roles.Controller {
-		n.vote = vote{State: q.Told(), loss: q.Loss}
+		n.vote = vote{State: q.AnnouncedState(), loss: q.Loss}
 	}
 }
 

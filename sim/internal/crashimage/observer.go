@@ -25,8 +25,8 @@ type nextObserver interface {
 	MetadataLoaded(img *image.Image)
 }
 
-// promiseOf returns nil if the log is not a replica, or the process has crashed in this turn.
-func (o observer) promiseOf(l *log.Log) *logPromise {
+// guaranteeOf returns nil if the log is not a replica, or the process has crashed in this turn.
+func (o observer) guaranteeOf(l *log.Log) *logGuarantee {
 	if !o.node.isAlive() {
 		return nil
 	}
@@ -44,7 +44,7 @@ func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
 	}
 	p := n.byID[id]
 	if p == nil {
-		p = &logPromise{id: id, log: l, state: removing}
+		p = &logGuarantee{id: id, log: l, state: removing}
 		n.byID[id] = p
 		n.logs = append(n.logs, p)
 	}
@@ -62,7 +62,7 @@ func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
 	p.log = l
 	p.settle()
 	l.OnFlushed(func() {
-		if o.promiseOf(l) != nil {
+		if o.guaranteeOf(l) != nil {
 			p.flushed()
 		}
 	})
@@ -73,14 +73,14 @@ func (o observer) LogAppending(l *log.Log, b batch.Batch) {
 	if o.next != nil {
 		o.next.LogAppending(l, b)
 	}
-	if p := o.promiseOf(l); p != nil {
+	if p := o.guaranteeOf(l); p != nil {
 		p.append(b)
 	}
 }
 
 // LogTruncating withdraws the promise of the records from end on.
 func (o observer) LogTruncating(l *log.Log, end kafka.Offset) {
-	p := o.promiseOf(l)
+	p := o.guaranteeOf(l)
 	if p == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func (o observer) LogTruncating(l *log.Log, end kafka.Offset) {
 
 // LogResetting withdraws the promise of the log's offsets.
 func (o observer) LogResetting(l *log.Log) {
-	if p := o.promiseOf(l); p != nil {
+	if p := o.guaranteeOf(l); p != nil {
 		p.state = max(p.state, resetting)
 		p.batches = nil
 	}
@@ -101,14 +101,14 @@ func (o observer) LogResetting(l *log.Log) {
 
 // LogSettled promises that a truncation or a reset is durable.
 func (o observer) LogSettled(l *log.Log) {
-	if p := o.promiseOf(l); p != nil && p.state < removing {
+	if p := o.guaranteeOf(l); p != nil && p.state < removing {
 		p.settle()
 	}
 }
 
 // LogRemoving withdraws all promises of a log.
 func (o observer) LogRemoving(l *log.Log) {
-	if p := o.promiseOf(l); p != nil {
+	if p := o.guaranteeOf(l); p != nil {
 		p.state = max(p.state, removing)
 	}
 }
@@ -118,7 +118,7 @@ func (o observer) LogRemoved(l *log.Log) {
 	if o.next != nil {
 		o.next.LogRemoved(l)
 	}
-	if p := o.promiseOf(l); p != nil {
+	if p := o.guaranteeOf(l); p != nil {
 		p.state = removed
 		p.batches = nil
 	}

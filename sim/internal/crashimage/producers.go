@@ -59,7 +59,7 @@ func verifyAborted(found []batch.Batch, outcomes []outcome, index []log.AbortedT
 func hasRecords(b batch.Batch) bool { return !b.IsControl() && b.RecordCount() > 0 }
 
 // verifyProducers compares each producer's recovered state with its last recovered batch.
-func (p *logPromise) verifyProducers(got *recovered) error {
+func (p *logGuarantee) verifyProducers(got *recovered) error {
 	states := make(map[kafka.ProducerID]*log.ProducerSnapshot, len(got.producers))
 	for i := range got.producers {
 		states[got.producers[i].ID] = &got.producers[i]

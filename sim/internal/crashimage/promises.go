@@ -14,9 +14,9 @@ import (
 // promises is what a node must have after a crash. It outlives the node's processes.
 type promises struct {
 	// logs are in the order of their creation. byLog has those that the current process has opened.
-	logs  []*logPromise
-	byID  map[kafka.TopicPartition]*logPromise
-	byLog map[*log.Log]*logPromise
+	logs  []*logGuarantee
+	byID  map[kafka.TopicPartition]*logGuarantee
+	byLog map[*log.Log]*logGuarantee
 	vote  vote
 	// metadata is the newest committed image that the node has loaded.
 	metadata *image.Image
@@ -31,7 +31,7 @@ type vote struct {
 }
 
 func newPromises() *promises {
-	return &promises{byID: map[kafka.TopicPartition]*logPromise{}, byLog: map[*log.Log]*logPromise{},
+	return &promises{byID: map[kafka.TopicPartition]*logGuarantee{}, byLog: map[*log.Log]*logGuarantee{},
 		vote: vote{State: raft.StateOfNew()}, metadata: image.Empty(),
 		history: map[kafka.Offset]*image.Image{}}
 }
@@ -58,8 +58,8 @@ const (
 	removed
 )
 
-// logPromise is what a node has promised about one partition.
-type logPromise struct {
+// logGuarantee is what a node has promised about one partition.
+type logGuarantee struct {
 	id kafka.TopicPartition
 	// log is the latest process's log. It is only inspected.
 	log   *log.Log
@@ -97,7 +97,7 @@ func newAppended(b batch.Batch) *appended {
 
 // requiredEnd returns the end of the records that must survive. With flush.policy=background that
 // depends on whether the page cache does.
-func (p *logPromise) requiredEnd(cacheLost bool) kafka.Offset {
+func (p *logGuarantee) requiredEnd(cacheLost bool) kafka.Offset {
 	if durable := p.log.DurableEndOffset(); cacheLost && durable < p.log.FlushedEndOffset() {
 		return min(p.end, durable)
 	}
@@ -105,17 +105,17 @@ func (p *logPromise) requiredEnd(cacheLost bool) kafka.Offset {
 }
 
 // compactedTo returns the offset below which compaction may have removed records.
-func (p *logPromise) compactedTo() kafka.Offset {
+func (p *logGuarantee) compactedTo() kafka.Offset {
 	return max(p.compactedEnd, p.log.CompactedEndOffset())
 }
 
 // indexOf returns the index of the first batch that ends after an offset.
-func (p *logPromise) indexOf(offset kafka.Offset) int {
+func (p *logGuarantee) indexOf(offset kafka.Offset) int {
 	return sort.Search(len(p.batches), func(i int) bool { return p.batches[i].NextOffset() > offset })
 }
 
 // settle takes the offsets of a log that has no change in flight.
-func (p *logPromise) settle() {
+func (p *logGuarantee) settle() {
 	end := p.log.LogEndOffset()
 	// Either the log has unknown batches, or it has lost records that had superseded others.
 	if end > p.writtenEnd || end < p.compactedEnd {
@@ -129,12 +129,12 @@ func (p *logPromise) settle() {
 	p.writtenEnd = end
 }
 
-func (p *logPromise) flushed() {
+func (p *logGuarantee) flushed() {
 	p.start = max(p.start, p.log.FlushedStartOffset())
 	p.end = max(p.end, p.log.FlushedEndOffset())
 }
 
-func (p *logPromise) append(b batch.Batch) {
+func (p *logGuarantee) append(b batch.Batch) {
 	if end := p.log.LogEndOffset(); end < p.writtenEnd { // the previous append has failed
 		p.batches = p.batches[:p.indexOf(end)]
 	}

@@ -25,7 +25,7 @@ type contents struct {
 }
 
 // verifyRecords reads a recovered log up to end, and compares it with what was appended.
-func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) error {
+func (t *trial) verifyRecords(p *logGuarantee, r *recovered, end kafka.Offset) error {
 	l := r.log
 	start := l.LocalStartOffset()
 	if start >= end {
@@ -62,7 +62,7 @@ func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) err
 //
 // A pass whose key map fills up ends inside a segment, but it removes aborted records and gives
 // markers a delete horizon in all of that segment. Only the active segment is sure to be unchanged.
-func (t *trial) rewrittenEnd(p *logPromise, l *log.Log) kafka.Offset {
+func (t *trial) rewrittenEnd(p *logGuarantee, l *log.Log) kafka.Offset {
 	end := max(p.compactedTo(), l.CompactedEndOffset())
 	if t.interrupted != nil && t.interrupted.logs[p.id].isOnline() {
 		end = max(end, t.interrupted.logs[p.id].log.CompactedEndOffset())

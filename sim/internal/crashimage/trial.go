@@ -149,11 +149,11 @@ func (t *trial) boot(w *env.World) {
 	w.Verifies = false
 	w.Credentials = noCredentials{}
 	w.Lower = t.node.lower
-	w.Beside = func(_ *task.Task, work func()) { work() }
+	w.OnWorker = func(_ *task.Task, work func()) { work() }
 	w.Clock = stoppedWall{wallClock: t.node.clock, loop: w.Loop}
 	w.Trace = recoveryObserver{Trace: w.Trace, trial: t, shard: w.Shards.Self()}
 	c := t.node.config
-	c.Tell = func(notice error) { w.Trace.Event("tells", notice.Error(), 0, 0) }
+	c.Notify = func(notice error) { w.Trace.Event("tells", notice.Error(), 0, 0) }
 	c.Ready = func(_ []config.Listener, report broker.Report) { p.report = &report }
 	p.shards = append(p.shards, broker.Boot(w, c))
 }

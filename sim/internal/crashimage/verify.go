@@ -54,9 +54,9 @@ func (t *trial) verify() error {
 	if err := t.verifyOnline(); err != nil {
 		return err
 	}
-	for _, promise := range t.node.logs {
-		if err := t.verifyLog(promise); err != nil {
-			return fmt.Errorf("%s: %w", promise.log.Dir(), err)
+	for _, guarantee := range t.node.logs {
+		if err := t.verifyLog(guarantee); err != nil {
+			return fmt.Errorf("%s: %w", guarantee.log.Dir(), err)
 		}
 	}
 	return nil
@@ -64,7 +64,7 @@ func (t *trial) verify() error {
 
 // reported returns a failure that the broker has reported for a log, unless damage justifies it.
 func (t *trial) reported(dir string, err error) error {
-	if t.excuses(imageReportsLoss, t.isDamaged(dir)) {
+	if t.excuses(imageReportsLoss, t.isCorrupt(dir)) {
 		return nil
 	}
 	return err
@@ -73,7 +73,7 @@ func (t *trial) reported(dir string, err error) error {
 // mayAwaitPeers reports whether the node may have to discover its cluster before it can start.
 func (t *trial) mayAwaitPeers() bool {
 	isNew := t.node.metadata.Provenance().LastOffset < 0 && t.node.vote.Epoch == 0
-	return t.node.inCluster && t.process.shards[0].Quorum() == nil && (isNew || t.isDamaged(""))
+	return t.node.inCluster && t.process.shards[0].Quorum() == nil && (isNew || t.isCorrupt(""))
 }
 
 // loss returns what the recovered node knows that it has lost of the quorum's state.
@@ -89,10 +89,10 @@ func (t *trial) verifyQuorum() error {
 	if q == nil {
 		return nil
 	}
-	if q.Loss != (raft.Loss{}) && !t.excuses(imageReportsLoss, t.isDamaged("")) {
+	if q.Loss != (raft.Loss{}) && !t.excuses(imageReportsLoss, t.isCorrupt("")) {
 		return fmt.Errorf("the node has lost its metadata log or its vote: %+v", q.Loss)
 	}
-	return t.node.vote.verify(vote{State: q.Told(), loss: q.Loss})
+	return t.node.vote.verify(vote{State: q.AnnouncedState(), loss: q.Loss})
 }
 
 // verify fails if the recovered node could vote in a way that v rules out.
@@ -149,8 +149,8 @@ func (t *trial) verifyOnline() error {
 			if !isAssigned(p.shards[0].Metadata(), id, t.node.id) || p.logs[id].isOnline() {
 				continue
 			}
-			promise := t.node.byID[id]
-			wasLeaving := promise != nil && promise.state >= removing // it is re-replicated
+			guarantee := t.node.byID[id]
+			wasLeaving := guarantee != nil && guarantee.state >= removing // it is re-replicated
 			isLost := t.node.startedAsLost(p.shards[0].Metadata(), id)
 			if t.excuses(imageWithoutReplica, wasLeaving || isLost) {
 				continue
@@ -176,7 +176,7 @@ func (n *node) startedAsLost(img *image.Image, id kafka.TopicPartition) bool {
 
 func (r *recovered) isOnline() bool { return r != nil && r.online }
 
-func (t *trial) verifyLog(p *logPromise) error {
+func (t *trial) verifyLog(p *logGuarantee) error {
 	got := t.process.logs[p.id]
 	if !got.isOnline() {
 		return nil // it is deleted, or verifyOnline has accepted it
@@ -200,7 +200,7 @@ func (t *trial) verifyLog(p *logPromise) error {
 }
 
 // verifyKept checks a log as the first and the last process have recovered it.
-func (t *trial) verifyKept(p *logPromise, first, got *recovered) error {
+func (t *trial) verifyKept(p *logGuarantee, first, got *recovered) error {
 	end := p.requiredEnd(t.crash.losesCache() || t.node.hadDiskErrors())
 	if p.shadowed && got.end >= end {
 		return t.verifyRecords(p, got, end)
@@ -236,17 +236,17 @@ func (t *trial) isTiered(id kafka.TopicPartition) bool {
 
 // mayReplace reports whether recovery may have replaced a log, because the node cannot be elected
 // until it has replicated that log again.
-func (t *trial) mayReplace(p *logPromise, got *recovered) bool {
+func (t *trial) mayReplace(p *logGuarantee, got *recovered) bool {
 	if p.id == metadataLogID() {
 		return t.loss().Log != (raft.Position{}) && got.end == 0 // verifyQuorum has accepted the loss
 	}
 	// The image may have a snapshot that is newer than the metadata of the running node.
-	return (t.isDamaged(p.log.Dir()) || p.shadowed) && !t.node.isReliedOn(t.process.metadata, p.id)
+	return (t.isCorrupt(p.log.Dir()) || p.shadowed) && !t.node.isReliedOn(t.process.metadata, p.id)
 }
 
 // verifyOffsets checks the bounds of a log, as the first and the last process have recovered it.
 // The records before end must survive.
-func (p *logPromise) verifyOffsets(first, last *recovered, end kafka.Offset) error {
+func (p *logGuarantee) verifyOffsets(first, last *recovered, end kafka.Offset) error {
 	switch start, localStart := p.log.LogStartOffset(), p.log.LocalStartOffset(); {
 	case last.end < end:
 		return fmt.Errorf("the acknowledged offsets %d to %d are lost", last.end, end-1)

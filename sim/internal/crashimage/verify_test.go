@@ -36,7 +36,7 @@ func transactional(offset kafka.Offset) batch.Batch {
 }
 
 func marker(offset kafka.Offset, kind batch.ControlType) batch.Batch {
-	b := batch.BuildEndMarker(kind, batch.EndMarker{}, 7, 2, 1)
+	b := batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, 7, 2, 1)
 	b.SetBaseOffset(offset)
 	return b
 }
@@ -118,7 +118,7 @@ func TestProducers(t *testing.T) {
 }
 
 func TestOffsets(t *testing.T) {
-	p := &logPromise{log: new(log.Log), writtenEnd: 8}
+	p := &logGuarantee{log: new(log.Log), writtenEnd: 8}
 	verify := func(got recovered) error { return p.verifyOffsets(&got, &got, 5) }
 	expect(t, verify(recovered{end: 5}), "")
 	expect(t, verify(recovered{end: 8}), "")

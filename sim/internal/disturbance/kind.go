@@ -36,8 +36,8 @@ const (
 
 	// The disturbances of a link, in either direction.
 
-	// Cut is a network partition.
-	Cut
+	// NetworkPartition is a network partition.
+	NetworkPartition
 	// Delay lasts while data is in flight for longer than on a healthy link: because of a spike, a
 	// slow link, a bandwidth limit, or a retransmission after another fault.
 	Delay
@@ -64,7 +64,7 @@ const (
 
 const (
 	// Delays are the kinds that only postpone work, so their effect depends on their duration.
-	Delays = Paused | Busy | DiskSlow | Cut | Delay | HalfOpen
+	Delays = Paused | Busy | DiskSlow | NetworkPartition | Delay | HalfOpen
 	// Failures are the kinds that can make an operation fail, however brief they are.
 	Failures = Down | Shutdown | DiskError | DiskFull | NoDescriptors | Reset | StaleDNS
 )

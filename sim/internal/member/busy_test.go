@@ -15,7 +15,7 @@ import (
 // A member that is busy from its first response onwards never claims its assignment. When a second
 // member joins, the coordinator revokes part of that assignment. The busy member does not
 // acknowledge the revocation and is fenced after the rebalance timeout, as in Kafka. The checker
-// must accept this, so the history must record that a revocation was pending (Ask.Owes).
+// must accept this, so the history must record that a revocation was pending (Request.Owes).
 func TestBusyMemberOwesUnclaimedPartitions(t *testing.T) {
 	s := newFixture(1, member.Consumer, 2, 0)
 	busy, second := s.clients[0], s.clients[1]
@@ -42,7 +42,7 @@ func TestBusyMemberOwesUnclaimedPartitions(t *testing.T) {
 
 	before, after := 0, 0
 	fenced := false
-	for _, a := range s.record.Asks {
+	for _, a := range s.record.Requests {
 		switch {
 		case a.Process != busy.process || fenced:
 		case a.Code == kafka.ErrUnknownMemberID:

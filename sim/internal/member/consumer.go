@@ -209,7 +209,7 @@ func (m *Member) onHeartbeatResponse(t *task.Task, index int,
 	if request.Topics != nil || result.Assignment != nil {
 		m.consumer.attributed = append(m.consumer.attributed, m.consumer.target...)
 	}
-	m.Record.Asks[index].Owes = m.revocationPending()
+	m.Record.Requests[index].Owes = m.revocationPending()
 }
 
 // revocationPending reports whether the coordinator may be waiting for the member to revoke a

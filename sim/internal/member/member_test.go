@@ -272,7 +272,7 @@ func TestMembers(t *testing.T) {
 			if verdict, report := s.run(t); verdict.Result != check.Pass {
 				t.Errorf("seed %d, %v, migrates %v: %v\n%s", seed, protocol, s.migrates, verdict, report)
 			}
-			for _, a := range s.record.Asks {
+			for _, a := range s.record.Requests {
 				seen[a.Code]++
 			}
 			for _, c := range s.record.Commits {

@@ -40,7 +40,7 @@ func (m *Member) CommitTwice(t *task.Task, op *chance.Stream) {
 		old := m.conn
 		m.conn = nil
 		m.CommitAll(t, op)
-		response, err := first.call.Await(t, t.Now().Plus(client.Patience))
+		response, err := first.call.Await(t, t.Now().Plus(client.RequestTimeout))
 		old.Close()
 		if err == nil {
 			m.handleCommitResponse(t, first, response)
@@ -68,7 +68,7 @@ func (m *Member) CommitStale(t *task.Task, op *chance.Stream) {
 		return
 	}
 	c := m.sendCommit(op, m.previousEpoch, positions)
-	response := m.conn.Answer(t, c.call, 0)
+	response := m.conn.Await(t, c.call, 0)
 	if response == nil {
 		m.disconnect()
 		return
@@ -83,7 +83,7 @@ func (m *Member) commit(t *task.Task, op *chance.Stream, claims []*Claim) {
 		return
 	}
 	c := m.sendCommit(op, m.epoch, positions)
-	response := m.conn.Answer(t, c.call, 0)
+	response := m.conn.Await(t, c.call, 0)
 	if response == nil {
 		m.disconnect()
 		return

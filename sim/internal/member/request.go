@@ -59,10 +59,10 @@ func (m *Member) call(t *task.Task, op *chance.Stream, kind groups.Kind, epoch g
 		return -1, nil
 	}
 	call := m.conn.Send(request, true)
-	index = len(m.Record.Asks)
-	m.Record.Asks = append(m.Record.Asks, groups.Ask{
+	index = len(m.Record.Requests)
+	m.Record.Requests = append(m.Record.Requests, groups.Request{
 		Operation: m.Record.Operation(m.Process, call.Called), Kind: kind, Group: m.Group,
-		Member: m.id, Instance: m.Instance, Consumer: m.Protocol == Consumer, Asked: epoch,
+		Member: m.id, Instance: m.Instance, Consumer: m.Protocol == Consumer, RequestEpoch: epoch,
 		Subscribed: m.subscribedIn(request), Sent: m.Record.Now(), Session: m.Session,
 		Rebalance: m.Rebalance})
 	if m.dropResponses > 0 {
@@ -75,12 +75,12 @@ func (m *Member) call(t *task.Task, op *chance.Stream, kind groups.Kind, epoch g
 	if kind == groups.Joins {
 		extra = m.Rebalance
 	}
-	if response = m.conn.Answer(t, call, extra); response == nil {
+	if response = m.conn.Await(t, call, extra); response == nil {
 		m.disconnect()
 		return index, nil
 	}
-	m.Record.Asks[index].Return = check.Event(call.Returned)
-	m.Record.Asks[index].Answered = m.Record.Now()
+	m.Record.Requests[index].Return = check.Event(call.Returned)
+	m.Record.Requests[index].Received = m.Record.Now()
 	return index, response
 }
 
@@ -107,15 +107,15 @@ func (m *Member) subscribedIn(request kmsg.Request) []kafka.TopicID {
 // recordResponse adds the response to the history entry of a request.
 func (m *Member) recordResponse(index int, id groups.MemberID, code kafka.ErrorCode,
 	epoch groups.Epoch) {
-	a := &m.Record.Asks[index]
+	a := &m.Record.Requests[index]
 	a.Given = a.Member == "" && id != ""
-	a.Member, a.Code, a.Told, a.Outcome = id, code, epoch, check.OK
+	a.Member, a.Code, a.ResponseEpoch, a.Outcome = id, code, epoch, check.OK
 	if code != kafka.None {
 		a.Outcome = check.Failed
 		if groups.Indeterminate(code) {
 			a.Outcome, a.Return = check.Unknown, check.Never
 		}
-		m.Trace.Event("is refused", code.String(), int64(a.Kind), int64(a.Asked))
+		m.Trace.Event("is refused", code.String(), int64(a.Kind), int64(a.RequestEpoch))
 	}
 }
 

@@ -35,12 +35,12 @@ type shell struct {
 	coordinator *group.Coordinator
 	timer       *task.Timer
 	tickets     coordinator.Ticket
-	waiting     map[coordinator.Ticket]*clienttest.Question
+	waiting     map[coordinator.Ticket]*clienttest.Request
 }
 
 // boot is the broker's program.
 func (c *cluster) boot(w *env.World) {
-	s := &shell{cluster: c, world: w, waiting: map[coordinator.Ticket]*clienttest.Question{}}
+	s := &shell{cluster: c, world: w, waiting: map[coordinator.Ticket]*clienttest.Request{}}
 	s.coordinator = group.New(group.Options{
 		Settings:      func() group.Settings { return c.settings },
 		Random:        w.Random.Fork("coordinator"),
@@ -70,10 +70,10 @@ func (s *shell) apply(d coordinator.Decision) {
 		s.log = append(s.log, r)
 		s.coordinator.Apply(r)
 	}
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		q := s.waiting[a.Ticket]
 		delete(s.waiting, a.Ticket)
-		q.Answer(a.Response)
+		q.Respond(a.Response)
 	}
 	if next := s.coordinator.NextDeadline(); next != kafka.Never {
 		s.timer.Set(next)
@@ -83,12 +83,12 @@ func (s *shell) apply(d coordinator.Decision) {
 }
 
 // handle handles a request.
-func (s *shell) handle(q *clienttest.Question) {
+func (s *shell) handle(q *clienttest.Request) {
 	switch request := q.Request.(type) {
 	case *kmsg.FindCoordinatorRequest:
-		q.Answer(s.findCoordinator(request))
+		q.Respond(s.findCoordinator(request))
 	case *kmsg.MetadataRequest:
-		q.Answer(s.metadata(request))
+		q.Respond(s.metadata(request))
 	default:
 		s.tickets++
 		s.waiting[s.tickets] = q

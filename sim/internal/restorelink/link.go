@@ -21,7 +21,7 @@ type Link struct {
 
 // Request implements restore.Cluster.
 func (l Link) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (kmsg.Response, error) {
-	conn, err := client.Dial(t, l.Options, l.Address(to), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, l.Options, l.Address(to), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return nil, err
 	}

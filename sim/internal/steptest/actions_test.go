@@ -311,13 +311,13 @@ func (a *actor) fallBehind() {
 	n, peers := a.nodes[2], a.nodes[:2]
 	n.isolated = true
 	for _, peer := range peers {
-		a.sim.Cut(n.Node.Node, peer.Node.Node)
+		a.sim.PartitionLink(n.Node.Node, peer.Node.Node)
 	}
 	for range 3 { // the response to a pending fetch may still deliver the first change
 		a.writeSnapshot()
 	}
 	for _, peer := range peers {
-		a.sim.Mend(n.Node.Node, peer.Node.Node)
+		a.sim.RepairLink(n.Node.Node, peer.Node.Node)
 	}
 	n.isolated = false
 	end := a.metadata().Provenance().LastOffset

@@ -90,10 +90,10 @@ func (n *node) boot(injector *enumerate.Injector, shard *env.World) {
 			injector.Case.Logf("%s logs: %s %v", n.Name(), message, attrs)
 		}
 	}
-	beside := shard.Beside
-	shard.Beside = func(t *task.Task, work func()) {
+	onWorker := shard.OnWorker
+	shard.OnWorker = func(t *task.Task, work func()) {
 		p.Wait(t, "a worker thread")
-		beside(t, work)
+		onWorker(t, work)
 	}
 	shard.Lower = func(name string, lowest, usual int) int {
 		if name == "bytes of a streamed append" {

@@ -169,8 +169,8 @@ func (c *orderCluster) commandOn(n *server.Node, verb string) {
 		}
 	case "isolate":
 		for _, other := range c.nodes {
-			c.world.Network().Cut(n.Index(), other.Index())
-			c.world.Network().Cut(other.Index(), n.Index())
+			c.world.Network().PartitionLink(n.Index(), other.Index())
+			c.world.Network().PartitionLink(other.Index(), n.Index())
 		}
 	case "slow":
 		c.slow = n
@@ -266,7 +266,7 @@ func (c *orderCluster) snapshot() {
 // converge waits until the running nodes serve with the same metadata, and are in the ISR and the
 // voter set where they should be.
 func (c *orderCluster) converge() {
-	deadline := c.world.Now().Plus(patience)
+	deadline := c.world.Now().Plus(retryTimeout)
 	for {
 		c.runFor(2 * time.Millisecond)
 		at := slices.IndexFunc(c.nodes, func(n *server.Node) bool { return c.lacks(n) != "" })

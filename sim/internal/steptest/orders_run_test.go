@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// patience is how long a request may be retried, or a condition awaited.
-	patience  = 20 * time.Second
-	flushTime = 100 * time.Microsecond
+	// retryTimeout is how long a request may be retried, or a condition awaited.
+	retryTimeout = 20 * time.Second
+	flushTime    = 100 * time.Microsecond
 )
 
 // orderRun is the simulated world of one case, and the history of its clients.
@@ -109,7 +109,7 @@ func (r *orderRun) runFor(d time.Duration) { r.runUntil(d, func() bool { return 
 
 // await fails the case unless a condition comes to hold.
 func (r *orderRun) await(what string, condition func() bool) {
-	if !r.runUntil(patience, condition) {
+	if !r.runUntil(retryTimeout, condition) {
 		r.c.Fatalf("timed out waiting for %s", what)
 	}
 }
@@ -133,7 +133,7 @@ func (r *orderRun) connect(n *server.Node) *connection {
 	return c
 }
 
-// send starts a request, which times out after client.Patience.
+// send starts a request, which times out after client.RequestTimeout.
 func (c *connection) send(request kmsg.Request) *exchange {
 	r := c.run
 	r.stamps++
@@ -159,7 +159,7 @@ func (c *connection) close() {
 // insist retries a request until all its error codes are NONE or tolerated.
 func (r *orderRun) insist(to func() *server.Node, request func() kmsg.Request,
 	tolerated ...kafka.ErrorCode) kmsg.Response {
-	deadline := r.world.Now().Plus(patience)
+	deadline := r.world.Now().Plus(retryTimeout)
 	for backoff := time.Millisecond; ; backoff = min(2*backoff, 200*time.Millisecond) {
 		conn := r.connect(to())
 		e := conn.send(request())

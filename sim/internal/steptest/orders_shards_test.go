@@ -269,16 +269,16 @@ type acceptor struct {
 	accepted func(env.Conn) env.Conn
 }
 
-func (a acceptor) Listen(at env.Address, o env.Options, door env.Door) (env.Listener, error) {
-	return a.Network.Listen(at, o, acceptingDoor{door, a.accepted})
+func (a acceptor) Listen(at env.Address, o env.Options, handler env.ConnHandler) (env.Listener, error) {
+	return a.Network.Listen(at, o, acceptingHandler{handler, a.accepted})
 }
 
-type acceptingDoor struct {
-	env.Door
+type acceptingHandler struct {
+	env.ConnHandler
 	accepted func(env.Conn) env.Conn
 }
 
-func (d acceptingDoor) Opened(c env.Conn) { d.Door.Opened(d.accepted(c)) }
+func (d acceptingHandler) Opened(c env.Conn) { d.ConnHandler.Opened(d.accepted(c)) }
 
 // steadyNetwork is a network.Director that delivers every frame after a constant delay.
 type steadyNetwork struct{}

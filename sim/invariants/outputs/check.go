@@ -59,10 +59,10 @@ func (p *process) fail(format string, args ...any) {
 }
 
 // reveals states that an output depends on an entry of type T for which says is true.
-func reveals[T any](o *output, says func(*T) bool) {
+func reveals[T any](o *output, matches func(*T) bool) {
 	o.revealsEntry(func(e *entry) bool {
 		value, ok := e.decoded().(*T)
-		return ok && says(value)
+		return ok && matches(value)
 	})
 }
 
@@ -75,15 +75,15 @@ var unseenRecord = exempt.New("output-of-unseen-record")
 var deletedTopic = exempt.New("output-of-deleted-topic")
 
 // revealsEntry fails the run if only a pending entry says what the output reveals.
-func (o *output) revealsEntry(says func(*entry) bool) {
+func (o *output) revealsEntry(matches func(*entry) bool) {
 	for _, l := range o.unsettled {
-		if !slices.ContainsFunc(l.pending, says) || !o.mayDependOn(l) {
+		if !slices.ContainsFunc(l.pending, matches) || !o.mayDependOn(l) {
 			continue
 		}
 		o.settleEverywhere(l)
 		for _, e := range l.pending {
 			before := l.committed[e.key]
-			if !says(e) || before.mayHaveSaid(o.since, says) {
+			if !matches(e) || before.mayHaveRevealed(o.since, matches) {
 				continue
 			}
 			isUnseen := l.partial && e.key != (key{}) && before == nil
@@ -124,14 +124,14 @@ func (c *Checker) isDeleted(l *ledger) bool {
 // revealsMetadata states that an output depends on an image for which says is true. It fails the
 // run if that holds only for a proposal of the node's own controller, which may have resigned since
 // the request arrived.
-func (o *output) revealsMetadata(says func(*image.Image) bool) {
+func (o *output) revealsMetadata(matches func(*image.Image) bool) {
 	isCurrent := o.noteProposal()
-	if o.proposal == nil || o.proposalSeen < o.since || !says(o.proposal) {
+	if o.proposal == nil || o.proposalSeen < o.since || !matches(o.proposal) {
 		return
 	}
 	hasLoaded := func(n *server.Node) bool {
-		return o.processes[n].loaded.mayHaveSaid(o.since,
-			func(e *entry) bool { return says(e.value.(*image.Image)) })
+		return o.processes[n].loaded.mayHaveRevealed(o.since,
+			func(e *entry) bool { return matches(e.value.(*image.Image)) })
 	}
 	// After a resignation, the output may be based on the response of the next controller.
 	if hasLoaded(o.node) || (!isCurrent && slices.ContainsFunc(o.nodes, hasLoaded)) {
@@ -156,7 +156,7 @@ func (p *process) checkLoaded(img *image.Image) {
 // revealsShareState states that an output depends on the stored state of an offset in a share
 // partition. Another node may write that state, so it need not even be pending yet.
 func (o *output) revealsShareState(of sharerecord.Key, offset kafka.Offset) {
-	says := func(e *entry) bool {
+	matches := func(e *entry) bool {
 		var p *sharerecord.Progress
 		switch r := e.decoded().(type) {
 		case *sharerecord.Update:
@@ -181,7 +181,7 @@ func (o *output) revealsShareState(of sharerecord.Key, offset kafka.Offset) {
 		}
 		for _, k := range keys {
 			h := l.committed[k]
-			if h.isCutAfter(o.since) || slices.ContainsFunc(h, says) {
+			if h.isTruncatedAfter(o.since) || slices.ContainsFunc(h, matches) {
 				return
 			}
 		}
@@ -195,7 +195,7 @@ func (o *output) revealsShareState(of sharerecord.Key, offset kafka.Offset) {
 
 // Exemption from committed-before-sent: A node's vote need not be in quorum-state if a fault has
 // corrupted the file or lost writes to its disk, or has replaced files since the node started.
-var damagedState = exempt.New("vote-on-damaged-disk")
+var corruptState = exempt.New("vote-on-damaged-disk")
 
 // revealsElection states that an output depends on the node's election state in an epoch: on its
 // vote for a candidate, or on being the leader if candidate is NoBroker.
@@ -217,8 +217,8 @@ func (o *output) revealsElection(epoch, candidate int32) {
 		return
 	}
 	isCorrupt := status == textsum.Mismatch && disk.Harm().Flips > 0
-	isDamaged := isCorrupt || disk.Harm().Edits > o.edits || len(disk.BadBlocks()) > 0
-	if !damagedState.Excuses(o.world, isDamaged) {
+	isAltered := isCorrupt || disk.Harm().Edits > o.edits || len(disk.BadBlocks()) > 0
+	if !corruptState.Excuses(o.world, isAltered) {
 		o.fail("%v reveals the election state of epoch %d, but the durable %s is %q", o, epoch,
 			quorum.StateName, text)
 	}

@@ -87,15 +87,15 @@ func (h history) with(e *entry, now kafka.Instant) history {
 	return append(h, e)
 }
 
-// isCutAfter reports whether entries that were current at an instant may have been discarded.
-func (h history) isCutAfter(at kafka.Instant) bool {
+// isTruncatedAfter reports whether entries that were current at an instant may have been discarded.
+func (h history) isTruncatedAfter(at kafka.Instant) bool {
 	return len(h) == versionsMax && h[0].from >= at
 }
 
-// mayHaveSaid reports whether a matching entry may have been current at or after an instant.
-func (h history) mayHaveSaid(since kafka.Instant, says func(*entry) bool) bool {
-	return h.isCutAfter(since) ||
-		slices.ContainsFunc(h, func(e *entry) bool { return e.until >= since && says(e) })
+// mayHaveRevealed reports whether a matching entry may have been current at or after an instant.
+func (h history) mayHaveRevealed(since kafka.Instant, matches func(*entry) bool) bool {
+	return h.isTruncatedAfter(since) ||
+		slices.ContainsFunc(h, func(e *entry) bool { return e.until >= since && matches(e) })
 }
 
 // parsers decode the records of each coordinator topic.

@@ -227,9 +227,9 @@ func streamsGroupHeartbeat(o *output, q *kmsg.StreamsGroupHeartbeatRequest,
 
 // Transactions.
 
-func (o *output) revealsTransaction(id string, says func(*txnrecord.Value) bool) {
+func (o *output) revealsTransaction(id string, matches func(*txnrecord.Value) bool) {
 	reveals(o, func(t *txnrecord.Transaction) bool {
-		return t.ID == id && t.Value != nil && says(t.Value)
+		return t.ID == id && t.Value != nil && matches(t.Value)
 	})
 }
 

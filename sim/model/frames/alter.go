@@ -20,7 +20,7 @@ type Altered struct{ Tried, Missed map[string]int }
 
 // Alter tests the judge: it mutates each field of a response in turn, and counts a miss if a copy
 // of the judge accepts the mutated response. It skips fields that the response's version lacks.
-func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
+func (a *Altered) Alter(checker *model.Checker, x *model.Exchange) {
 	expected := x.Seen
 	defer func() { x.Seen = expected }()
 	wire := expected.AppendTo(nil)
@@ -49,7 +49,7 @@ func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
 				return
 			}
 			a.Tried[field]++
-			if judge.Copy().Answered(x) == nil {
+			if checker.Copy().OnResponse(x) == nil {
 				a.Missed[field]++
 			}
 		})

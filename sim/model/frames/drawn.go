@@ -8,7 +8,7 @@ import (
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim/chance"
 	"odradek/sim/model"
-	"odradek/sim/model/ask"
+	"odradek/sim/model/generate"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -26,8 +26,8 @@ type Drawn struct {
 	settled int
 }
 
-// Ask sends count requests. An error means that the broker is unreachable.
-func (d *Drawn) Ask(count int) error {
+// Send sends count requests. An error means that the broker is unreachable.
+func (d *Drawn) Send(count int) error {
 	apis := d.APIs
 	if len(apis) == 0 {
 		apis = slices.DeleteFunc(wire.Table(), func(api wire.API) bool { return api.Negotiated })
@@ -36,7 +36,7 @@ func (d *Drawn) Ask(count int) error {
 	prefixes := 0
 	reset := func() {
 		prefixes++
-		d.Transport.Judge.Anew(fmt.Sprintf("drawn%s-%d-%d-", d.Tag, d.Seed, prefixes))
+		d.Transport.Check.Reset(fmt.Sprintf("drawn%s-%d-%d-", d.Tag, d.Seed, prefixes))
 	}
 	d.Transport.Wrong = func(err error) { wrong(err); reset() }
 	defer func() { d.Transport.Wrong = wrong }()
@@ -57,7 +57,7 @@ func (d *Drawn) Ask(count int) error {
 		draw := chance.New(d.Seed, fmt.Sprint("request ", i))
 		api := &apis[draw.Below(uint64(len(apis)))]
 		if api.Key == wire.KeyJoinGroup && draw.OneIn(2) {
-			if err := d.sendConcurrently(ask.Members(&draw, d.Transport.Judge.Some())); err != nil {
+			if err := d.sendConcurrently(generate.Members(&draw, d.Transport.Check.Some())); err != nil {
 				return err
 			}
 			continue
@@ -94,14 +94,14 @@ func send(conn scripts.Conn, request kmsg.Request) error {
 // draw generates a request. If no topic exists and apis lacks CreateTopics, it returns a request
 // that creates the initial topics instead.
 func (d *Drawn) draw(draw *chance.Stream, api *wire.API, apis []wire.API) kmsg.Request {
-	state := d.Transport.Judge.Some()
+	state := d.Transport.Check.Some()
 	creates := func(api wire.API) bool { return api.Key == wire.KeyCreateTopics }
 	if len(state.Topics) == 0 && !slices.ContainsFunc(apis, creates) {
-		return ask.Topics(draw, state)
+		return generate.Topics(draw, state)
 	}
-	request := ask.Request(draw, state, api)
+	request := generate.Request(draw, state, api)
 	for differs(request) {
-		request = ask.Request(draw, state, api)
+		request = generate.Request(draw, state, api)
 	}
 	return request
 }
@@ -149,15 +149,15 @@ func (d *Drawn) sendConcurrently(requests []kmsg.Request) error {
 // served returns the given APIs that the broker supports, each narrowed to the broker's version
 // range.
 func served(conn scripts.Conn, apis []wire.API) ([]wire.API, error) {
-	ask := kmsg.NewPtrApiVersionsRequest()
-	if err := conn.Send(kmsg.NewRequestFormatter().AppendRequest(nil, ask, 0)); err != nil {
+	request := kmsg.NewPtrApiVersionsRequest()
+	if err := conn.Send(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)); err != nil {
 		return nil, err
 	}
 	reply, closed, err := conn.Receive()
 	if err != nil || closed {
 		return nil, fmt.Errorf("no answer to ApiVersions: closed %v, %w", closed, err)
 	}
-	response, err := parseResponse(ask, reply)
+	response, err := parseResponse(request, reply)
 	if err != nil {
 		return nil, err
 	}

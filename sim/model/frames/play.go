@@ -32,7 +32,7 @@ func Play(script scripts.Script, tag string, over *Transport) (transcript string
 	if tag != "" {
 		prefix += tag + "-"
 	}
-	over.Judge.Anew(prefix)
+	over.Check.Reset(prefix)
 	wrong := over.Wrong
 	over.Wrong = func(err error) { wrong(fmt.Errorf("%s: %w", script.Name, err)) }
 	defer func() { over.Wrong = wrong }()

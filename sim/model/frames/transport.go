@@ -16,8 +16,8 @@ import (
 // Transport wraps a jepsen/oracle transport and checks every response.
 type Transport struct {
 	scripts.Transport
-	// Judge checks the traffic of all connections.
-	Judge *model.Judge
+	// Check checks the traffic of all connections.
+	Check *model.Checker
 	// Wrong is called with each mismatch.
 	Wrong func(error)
 	// Before, if set, is called with each response before it is checked, unless other requests are in
@@ -54,7 +54,7 @@ func (c *conn) Send(frame []byte) error {
 		x = nil // malformed requests are not checked
 	} else {
 		x.Called, x.WallFrom = c.transport.Now(), c.transport.Wall()
-		c.transport.Judge.Sent(x)
+		c.transport.Check.Sent(x)
 	}
 	c.pending = append(c.pending, x)
 	return c.Conn.Send(frame)
@@ -85,13 +85,13 @@ func (c *conn) Receive() (reply []byte, closed bool, err error) {
 	x.Returned, x.WallUntil = c.transport.Now(), c.transport.Wall()
 	if x.Seen, err = parseResponse(x.Request, reply); err != nil {
 		x.Seen = nil
-		c.transport.report(c.transport.Judge.Unanswered(x))
+		c.transport.report(c.transport.Check.OnNoResponse(x))
 		return reply, closed, nil // the script decodes the reply too, and reports the error
 	}
-	if c.transport.Before != nil && c.transport.Judge.Open() == 1 {
+	if c.transport.Before != nil && c.transport.Check.Open() == 1 {
 		c.transport.Before(x)
 	}
-	c.transport.report(c.transport.Judge.Answered(x))
+	c.transport.report(c.transport.Check.OnResponse(x))
 	return reply, closed, nil
 }
 
@@ -100,7 +100,7 @@ func (c *conn) Receive() (reply []byte, closed bool, err error) {
 // an error.
 func (c *conn) markProcessed(x *model.Exchange) {
 	x.Silent, x.Returned, x.WallUntil = true, c.transport.Now(), c.transport.Wall()
-	c.transport.report(c.transport.Judge.Answered(x))
+	c.transport.report(c.transport.Check.OnResponse(x))
 }
 
 // Close implements scripts.Conn.
@@ -113,7 +113,7 @@ func (c *conn) Close() {
 func (c *conn) abandonPending() {
 	for _, x := range c.pending {
 		if x != nil {
-			c.transport.report(c.transport.Judge.Unanswered(x))
+			c.transport.report(c.transport.Check.OnNoResponse(x))
 		}
 	}
 	c.pending = nil
@@ -128,10 +128,10 @@ func (t *Transport) report(wrong error) {
 	if wrong != nil {
 		t.Wrong(wrong)
 	}
-	if t.Judge.Lost() && !t.lost {
+	if t.Check.Lost() && !t.lost {
 		t.Wrong(errLost)
 	}
-	t.lost = t.Judge.Lost()
+	t.lost = t.Check.Lost()
 }
 
 // expectsNoResponse reports whether a request is a Produce with acks=0.

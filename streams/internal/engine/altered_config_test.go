@@ -18,7 +18,7 @@ func TestConfigAlteredWhileRunning(t *testing.T) {
 	f.write(1)
 	s.process(2)
 	f.succeed(f.admin.AlterTopicConfigs(f.Context(),
-		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, changelog))
+		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, changelogTopic))
 	f.await("the error about the policy", func() bool {
 		s.skew += time.Minute
 		return errors.Is(s.engine.Step(), topics.ErrConfig)

@@ -155,7 +155,7 @@ func outputRestoredByName(f *fixture) {
 		id := c.engine.Topics().IDs["counts"]
 		suite.NoError(f, c.DeleteTopics([][16]byte{id}))
 		suite.NoError(f, c.CreateTopics([]gateway.TopicSpec{{Name: "counts", Partitions: 2}}))
-		ancestors = append(ancestors, ancestry.Ancestor{ID: id, Damaged: i == 1})
+		ancestors = append(ancestors, ancestry.Ancestor{ID: id, HasLoss: i == 1})
 		c.topics["counts"] = ancestry.Topic{Ancestors: ancestors}
 		c.acceptStop(text)
 	}

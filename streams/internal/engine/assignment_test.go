@@ -147,9 +147,9 @@ func revokedAtLeastOnce(f *fixture) {
 	f.await("the handler", handling.Load)
 	leader.serve()
 	in.awaitTasks(0, 0)
-	ends, err := f.admin.ListEndOffsets(f.Context(), changelog)
+	ends, err := f.admin.ListEndOffsets(f.Context(), changelogTopic)
 	suite.NoError(f, err)
-	if n := ends[changelog][0].Offset + ends[changelog][1].Offset; n != 0 {
+	if n := ends[changelogTopic][0].Offset + ends[changelogTopic][1].Offset; n != 0 {
 		f.Errorf("the former owner wrote %d changelog records", n)
 	}
 }

@@ -8,8 +8,8 @@ import (
 
 	"odradek/client/gateway"
 	"odradek/streams/internal/assign"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
 	"odradek/streams/state"
 )
@@ -55,7 +55,7 @@ type Config struct {
 	Logger   *slog.Logger
 	Observer Observer
 	// Lock is held while the View or a store's committed state changes.
-	Lock replica.Locker
+	Lock changelog.Locker
 	// Published is called after each change of the View, on the engine's goroutine and without Lock.
 	Published func(*View)
 }

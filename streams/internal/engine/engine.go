@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/client/gateway"
-	"odradek/streams/internal/replica"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/task"
 	"odradek/streams/state"
 )
@@ -24,7 +24,7 @@ type Engine struct {
 	logger  *limitedLogger
 
 	input      gateway.Reader
-	changelogs *replica.Restorer
+	changelogs *changelog.Restorer
 	globals    []*global
 	group      membership
 	txn        transaction

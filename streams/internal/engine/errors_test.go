@@ -63,7 +63,7 @@ func mismatchedPartitions(f *fixture) {
 		To("out", streams.String, streams.String)
 	f.start(t, streams.Config{}).expectError("must be co-partitioned")
 
-	f.cluster.CreateTopic(changelog, 5)
+	f.cluster.CreateTopic(changelogTopic, 5)
 	f.start(wordCount(), streams.Config{}).expectError("has 5 partitions, but the topology needs 2")
 	if topics, err := f.admin.ListTopics(f.Context()); len(topics) != 3 {
 		f.Errorf("topics after the failed starts: %v, %v", topics.Names(), err)
@@ -154,11 +154,11 @@ func deletedChangelog(f *fixture) {
 	in := f.start(wordCount(), config)
 	f.expectCounts()
 	in.stop()
-	f.succeed(f.admin.DeleteTopic(f.Context(), changelog))
+	f.succeed(f.admin.DeleteTopic(f.Context(), changelogTopic))
 	f.start(wordCount(), config).expectError("was deleted, so its data is lost")
 
 	f.succeed(f.admin.DeleteGroup(f.Context(), "app"))
-	f.succeed(f.admin.DeleteTopics(f.Context(), changelog, repartition, "counts"))
+	f.succeed(f.admin.DeleteTopics(f.Context(), changelogTopic, repartition, "counts"))
 	f.start(wordCount(), config).awaitLog("discarding local state")
 	f.expectCounts()
 }

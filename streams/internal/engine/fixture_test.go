@@ -24,8 +24,8 @@ const (
 	// waitMax bounds every wait. It allows for a heavily loaded machine.
 	waitMax = 30 * time.Second
 
-	changelog   = "app-counts-changelog"
-	repartition = "app-words-repartition"
+	changelogTopic = "app-counts-changelog"
+	repartition    = "app-words-repartition"
 )
 
 // fixture is a cluster and a client.

@@ -145,9 +145,9 @@ func localStateIsReused(f *fixture) {
 	other.write(10)
 	other.start(wordCount(), config).awaitLog("another cluster")
 	other.expectCounts()
-	topics, err := other.admin.ListTopics(f.Context(), changelog)
+	topics, err := other.admin.ListTopics(f.Context(), changelogTopic)
 	suite.NoError(f, err)
-	if n := topics[changelog].Partitions.NumReplicas(); n != 3 {
+	if n := topics[changelogTopic].Partitions.NumReplicas(); n != 3 {
 		f.Errorf("the changelog has %d replicas on 3 brokers", n)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"odradek/client/gateway"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/recovery"
-	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
 )
@@ -34,7 +34,7 @@ type assigned struct {
 	id     TaskID
 	sub    *graph.Subtopology
 	role   role
-	stores []*replica.Store // the stores of sub.Stores opened so far; all, once prepared
+	stores []*changelog.Store // the stores of sub.Stores opened so far; all, once prepared
 
 	prepared  bool
 	runner    *task.Task       // nil unless running
@@ -142,7 +142,7 @@ func (e *Engine) startRestored() error {
 	for _, t := range e.tasks {
 		switch {
 		case !t.prepared || t.runner != nil:
-		case slices.ContainsFunc(t.stores, func(s *replica.Store) bool { return !s.Following() }):
+		case slices.ContainsFunc(t.stores, func(s *changelog.Store) bool { return !s.Following() }):
 			e.suspend(t)
 			t.retryAt = e.gateway.Now().Add(backoffMax)
 		default:

@@ -39,7 +39,7 @@ func (c *restoredCluster) restart() {
 func lostPartitions(f *fixture) {
 	c := newRestoredCluster(f)
 	for topic, text := range map[string]string{
-		changelog:   "its store may lack updates",
+		changelogTopic:   "its store may lack updates",
 		repartition: "unprocessed records may be lost",
 		"lines":     "may include lost input",
 		"counts":    "results may be lost",
@@ -55,7 +55,7 @@ func harmlessLosses(f *fixture) {
 	c.restart()
 	c.loseOffsets()
 	suite.NoError(f, c.until("the tasks", func() bool { return len(c.engine.View().Tasks) > 0 }))
-	for _, topic := range []string{"lines", changelog, "counts"} {
+	for _, topic := range []string{"lines", changelogTopic, "counts"} {
 		ends := suite.Must(c.ListOffsets(gateway.HighWatermark, c.engine.Topics().All(topic)))
 		c.restart()
 		c.loseTails(topic, slices.Max(ends))

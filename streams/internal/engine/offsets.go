@@ -8,7 +8,7 @@ import (
 
 	"odradek/client/gateway"
 	"odradek/client/manifest"
-	"odradek/streams/internal/replica"
+	"odradek/streams/internal/changelog"
 )
 
 // errSuperseded means that a later version of a task's subtopology has run the task.
@@ -44,7 +44,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	exists := func(o gateway.Offset) bool { return o.Offset != gateway.NoOffset }
 	t.rewound = !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.offsets, exists)
-	if err := replica.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {
+	if err := changelog.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {
 		return err
 	}
 	if err := e.loadFacts(t, stamps); err != nil {
@@ -141,7 +141,7 @@ func (e *Engine) stampOffsets(t *assigned) {
 			d.settleDelay, d.checkAt = settleDelayMin, at
 		}
 	}
-	hasState := func(s *replica.Store) bool { return !s.Empty() }
+	hasState := func(s *changelog.Store) bool { return !s.Empty() }
 	if t.rewound && slices.ContainsFunc(t.stores, hasState) {
 		e.logger.warnLimited("a task's offsets were reset but its state was not, so it adds the input "+
 			"to that state; to start from scratch, run odradek streams reset", "task", t.id.String())
@@ -152,7 +152,7 @@ func (e *Engine) stampOffsets(t *assigned) {
 // Producer.Flush.
 func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset {
 	version := &e.layout.Version
-	stamp := replica.StampEnds(t.stores, ends).
+	stamp := changelog.StampEnds(t.stores, ends).
 		WithDeployment(e.deployment.log.ID, version.Revision, version.Subtopologies[t.sub.ID].Hash)
 	offsets := t.runner.Offsets()
 	e.advanceFacts(t, ends)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/client/gateway"
-	"odradek/streams/internal/replica"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/task"
 )
 
@@ -242,7 +242,7 @@ func stepError(err error) error {
 	if isFailure(err) {
 		return err
 	}
-	return replica.DiskError(err)
+	return changelog.DiskError(err)
 }
 
 func (t *assigned) bufferedBytes() (n int) {

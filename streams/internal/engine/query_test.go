@@ -190,16 +190,16 @@ func queryOneStray(f *fixture) {
 	f.read("out", 1)
 	byAddress := map[string]*instance{"a": a, "b": b}
 	for _, key := range []string{"k", "missing"} {
-		for _, asked := range byAddress {
-			owner := byAddress[suite.Must(asked.counts().Owner(key)).Address]
+		for _, requested := range byAddress {
+			owner := byAddress[suite.Must(requested.counts().Owner(key)).Address]
 			_, found, err := owner.counts().Get(key)
 			if err != nil || found != (key == "k") {
 				f.Fatalf("the owner finds %s: %v; error %v", key, found, err)
 			}
-			sessions := suite.Must(streams.QueryWindows[string, int64](asked.App, "sessions"))
+			sessions := suite.Must(streams.QueryWindows[string, int64](requested.App, "sessions"))
 			stop := func(streams.Windowed[string], int64) bool { return false }
 			err = sessions.Fetch(key, time.Time{}, time.Time{}, stop)
-			if errors.Is(err, streams.ErrNotLocal) != (asked != owner) {
+			if errors.Is(err, streams.ErrNotLocal) != (requested != owner) {
 				f.Fatalf("Fetch of %s returns %v", key, err)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 
 	"odradek/client/gateway"
 	"odradek/streams/internal/assign"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"
 )
@@ -16,8 +16,8 @@ import (
 // global is a global store. Each has its own restorer, since two may read the same topic.
 type global struct {
 	spec     *graph.Store
-	restorer *replica.Restorer
-	store    *replica.Store // nil until it is opened
+	restorer *changelog.Restorer
+	store    *changelog.Store // nil until it is opened
 	progress restoreProgress
 }
 
@@ -27,28 +27,28 @@ func (g *global) loading() bool { return g.store == nil || !g.store.Restored() }
 
 func (e *Engine) globalsReady() bool { return !slices.ContainsFunc(e.globals, (*global).loading) }
 
-func (e *Engine) newRestorer() (*replica.Restorer, error) {
+func (e *Engine) newRestorer() (*changelog.Restorer, error) {
 	reader, err := e.newReader()
 	if err != nil {
 		return nil, err
 	}
 	c := &e.config
-	return &replica.Restorer{
+	return &changelog.Restorer{
 		Gateway: e.gateway, Reader: reader, Logger: c.Logger, Lock: c.Lock,
 		Application: c.Graph.Application,
 		Topics:      func() *topics.Set { return e.layout.Set },
 		CheckGlobal: e.checkGlobal,
-		Active: func(s *replica.Store) bool {
+		Active: func(s *changelog.Store) bool {
 			return slices.ContainsFunc(e.tasks,
 				func(t *assigned) bool { return t.role == active && slices.Contains(t.stores, s) })
 		},
-		Applied: func(s *replica.Store, records []store.Record) {
+		Applied: func(s *changelog.Store, records []store.Record) {
 			e.totals.Restored += int64(len(records))
 			if s.Spec.Global {
 				c.Observer.GlobalUpdated(s.Spec, records)
 			}
 		},
-		Cleared: func(s *replica.Store) {
+		Cleared: func(s *changelog.Store) {
 			if s.Spec.Global {
 				c.Observer.GlobalCleared(s.Spec)
 			}

@@ -14,8 +14,8 @@ import (
 	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/engine"
-	"odradek/streams/internal/replica"
 )
 
 func TestTopicPolicies(t *testing.T) {
@@ -31,7 +31,7 @@ func TestTopicPolicies(t *testing.T) {
 
 // unsafeInternalTopics applies the commands that the error suggests.
 func unsafeInternalTopics(f *fixture) {
-	f.cluster.CreateTopic(changelog, 2, "message.timestamp.type=LogAppendTime")
+	f.cluster.CreateTopic(changelogTopic, 2, "message.timestamp.type=LogAppendTime")
 	f.cluster.CreateTopic(repartition, 2, "cleanup.policy=compact")
 	err := f.start(wordCount(), streams.Config{}).wait()
 	if err == nil {
@@ -88,13 +88,13 @@ func topicsOfTables(f *fixture) {
 }
 
 func deletedChangelogRecords(f *fixture) {
-	f.cluster.CreateTopic(changelog, 2, "cleanup.policy=delete", "retention.ms=-1")
+	f.cluster.CreateTopic(changelogTopic, 2, "cleanup.policy=delete", "retention.ms=-1")
 	config := streams.Config{StateDir: f.TempDir()}
 	f.write(10)
 	in := f.start(wordCount(), config)
 	f.expectCounts()
 	in.stop()
-	ends, err := f.admin.ListEndOffsets(f.Context(), changelog)
+	ends, err := f.admin.ListEndOffsets(f.Context(), changelogTopic)
 	suite.NoError(f, err)
 	f.succeed(f.admin.DeleteRecords(f.Context(), ends.Offsets()))
 
@@ -130,12 +130,12 @@ func truncatedChangelog(f *fixture) {
 	s.Gateway = overstating{s.Gateway}
 	f.write(1)
 	s.until("the changelog's first commit", func(*engine.View) bool {
-		ends, err := f.admin.ListCommittedOffsets(f.Context(), changelog)
-		return err == nil && max(ends[changelog][0].Offset, ends[changelog][1].Offset) > 0
+		ends, err := f.admin.ListCommittedOffsets(f.Context(), changelogTopic)
+		return err == nil && max(ends[changelogTopic][0].Offset, ends[changelogTopic][1].Offset) > 0
 	})
 	f.await("the error about the missing records", func() bool {
 		s.skew += 2 * time.Second
-		return errors.Is(s.engine.Step(), replica.ErrRecordsMissing)
+		return errors.Is(s.engine.Step(), changelog.ErrRecordsMissing)
 	})
 }
 

@@ -64,7 +64,7 @@ func (e *Engine) resolveRoutes() error {
 	r, start := &e.routes, e.gateway.Now()
 	if r.layout != e.layout {
 		r.layout = e.layout
-		r.forget()
+		r.reset()
 	}
 	if start.Before(r.retryAt) || start.Before(e.adminAt) {
 		return nil
@@ -148,10 +148,10 @@ func (e *Engine) refreshRoutes(now time.Time) error {
 		for _, name := range r.names {
 			delete(e.limits.topics, name)
 		}
-		r.forget()
+		r.reset()
 		e.abort()
 	}
 	return e.checkRoutedLosses()
 }
 
-func (r *routes) forget() { r.known, r.names = map[string]route{}, nil }
+func (r *routes) reset() { r.known, r.names = map[string]route{}, nil }

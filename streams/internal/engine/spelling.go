@@ -23,17 +23,17 @@ type surveyID struct {
 }
 
 // surveySpellings implements task.Survey. Without Read on the topic, it finds nothing.
-func (e *Engine) surveySpellings(topic string, judge task.Judge) (task.Spellings, error) {
+func (e *Engine) surveySpellings(topic string, detector task.Detector) (task.Spellings, error) {
 	l := e.layout
 	described := gateway.Topic{Name: topic, ID: l.IDs[topic], Partitions: l.Partitions[topic]}
 	if described.Partitions == 0 {
 		described = e.routes.known[topic].Topic
 	}
-	id := surveyID{described.ID, judge.Codec}
+	id := surveyID{described.ID, detector.Codec}
 	if found, ok := e.spellings[id]; ok {
 		return found, nil
 	}
-	found, err := e.readSpellings(described, judge)
+	found, err := e.readSpellings(described, detector)
 	if err != nil && !errors.Is(err, gateway.ErrAuthorization) {
 		return found, fmt.Errorf("read the keys of topic %q: %w", topic, err)
 	}
@@ -45,7 +45,7 @@ func (e *Engine) surveySpellings(topic string, judge task.Judge) (task.Spellings
 }
 
 func (e *Engine) readSpellings(
-	described gateway.Topic, judge task.Judge,
+	described gateway.Topic, detector task.Detector,
 ) (found task.Spellings, err error) {
 	partitions := described.All()
 	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, partitions)
@@ -66,7 +66,7 @@ func (e *Engine) readSpellings(
 	deadline := e.gateway.Now().Add(surveyTimeMax)
 	late := false
 	err = manifest.Scan(e.gateway, ranges, func(r gateway.Record) bool {
-		judge.Add(r.Key, &found)
+		detector.Add(r.Key, &found)
 		late = e.gateway.Now().After(deadline)
 		return !found.Other && !late
 	})

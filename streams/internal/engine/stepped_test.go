@@ -66,7 +66,7 @@ func (s *steppedEngine) Now() time.Time { return cmp.Or(s.stopped, time.Now()).A
 func (s *steppedEngine) ListOffsets(
 	b gateway.Boundary, p []gateway.TopicPartition,
 ) ([]int64, error) {
-	if p[0].Topic == changelog {
+	if p[0].Topic == changelogTopic {
 		b = gateway.LogStartOffset
 	}
 	return s.Gateway.ListOffsets(b, p)

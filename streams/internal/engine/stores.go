@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/client/gateway"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/replica"
 	"odradek/streams/state"
 )
 
@@ -32,10 +32,10 @@ func (e *Engine) location(name string, partition int32) state.Location {
 	return state.Location{Dir: e.config.Dir, Name: name, Partition: partition, Logger: e.config.Logger}
 }
 
-func (e *Engine) openStore(spec *graph.Store, partition int32) (*replica.Store, error) {
+func (e *Engine) openStore(spec *graph.Store, partition int32) (*changelog.Store, error) {
 	e.dormant = slices.DeleteFunc(e.dormant,
 		func(d dormantStore) bool { return d.Name == spec.Name && d.Partition == partition })
-	return replica.Open(e.config.Backend, e.location(spec.Name, partition), spec, e.layout.Set)
+	return changelog.Open(e.config.Backend, e.location(spec.Name, partition), spec, e.layout.Set)
 }
 
 // closeTasks closes the stores of suspended tasks that are no longer in the View.
@@ -49,7 +49,7 @@ func (e *Engine) closeTasks(tasks []*assigned) (err error) {
 		}
 	}
 	e.saveInventory()
-	return replica.DiskError(err)
+	return changelog.DiskError(err)
 }
 
 // closeState closes all stores after an abort. The next Step starts by checking the topics.
@@ -61,7 +61,7 @@ func (e *Engine) closeState() error {
 	for _, g := range e.globals {
 		if g.store != nil {
 			g.restorer.Unfollow(g.store)
-			err = errors.Join(err, replica.DiskError(g.store.Close()))
+			err = errors.Join(err, changelog.DiskError(g.store.Close()))
 			g.store = nil
 		}
 	}
@@ -91,7 +91,7 @@ func (e *Engine) discardState(cause error) (err error) {
 }
 
 // Stores is an iterator over the open stores and their partitions. Global stores have partition 0.
-func (e *Engine) Stores(yield func(*replica.Store, int32) bool) {
+func (e *Engine) Stores(yield func(*changelog.Store, int32) bool) {
 	for _, t := range e.tasks {
 		for _, s := range t.stores {
 			if !yield(s, t.id.Partition) {

@@ -9,7 +9,7 @@ import (
 )
 
 // A table keeps a deleted row forever if compaction removes the tombstone from its input before the
-// task reads it. As package replica explains, that cannot happen until delete.retention.ms after
+// task reads it. As package changelog explains, that cannot happen until delete.retention.ms after
 // the task was last up to date. A store is then restored again, but a table's earlier updates have
 // had their effects, so the task stops at the first compacted offset instead.
 

@@ -48,13 +48,13 @@ func isNew(found task.Spellings) bool { return found.Complete && !found.Own }
 
 // survey runs before the first key with two spellings is written to a topic.
 func (s *outputSpelling[K]) survey(op *task.Operator, topic string) task.Spellings {
-	judge := task.Judge{Codec: CodecName(s.codec, true), Add: s.judge}
-	found := op.Spellings(topic, judge)
+	detector := task.Detector{Codec: CodecName(s.codec, true), Add: s.observe}
+	found := op.Spellings(topic, detector)
 	switch {
 	case found.Other:
 		s.report(op, topic, "it has keys whose fields are in another order than the codec's", true)
 	case found.Own:
-	case op.InputHasOtherSpelling(judge):
+	case op.InputHasOtherSpelling(detector):
 		s.report(op, topic, respelledInput, isNew(found))
 	case !s.spelled.IsChosen():
 		s.report(op, topic, "the codec has Go's order by default", false)
@@ -74,7 +74,7 @@ func (s *outputSpelling[K]) report(op *task.Operator, topic, finding string, pro
 	}
 }
 
-func (s *outputSpelling[K]) judge(read []byte, found *task.Spellings) {
+func (s *outputSpelling[K]) observe(read []byte, found *task.Spellings) {
 	key, ok := tryDecode(s.codec, read)
 	if read == nil || !ok {
 		return

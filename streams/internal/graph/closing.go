@@ -73,7 +73,7 @@ func (g *Graph) visitOrigins(n *Node, visit func(earlier *Node, sameTask bool)) 
 			parents = g.writers(t)
 			s.sameTask = false
 		} else if i == 0 && n.Kind == "Process" {
-			parents = slices.Concat(parents, g.sourcesBeside(n))
+			parents = slices.Concat(parents, g.siblingSources(n))
 		}
 		for _, parent := range parents {
 			next := step{parent, s.sameTask}
@@ -85,8 +85,8 @@ func (g *Graph) visitOrigins(n *Node, visit func(earlier *Node, sameTask bool)) 
 	}
 }
 
-// sourcesBeside returns the sources of n's subtopology.
-func (g *Graph) sourcesBeside(n *Node) []*Node {
+// siblingSources returns the sources of n's subtopology.
+func (g *Graph) siblingSources(n *Node) []*Node {
 	hasNode := func(sub *Subtopology) bool { return slices.Contains(sub.Nodes, n) }
 	sub := g.Subtopologies[slices.IndexFunc(g.Subtopologies, hasNode)]
 	return filter(sub.Nodes, func(source *Node) bool { return source.Reads != nil })

@@ -109,10 +109,10 @@ func splitTopics(g *graph.Graph) (names []string) {
 
 func TestLoops(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		define  func(*streams.Topology)
-		want    []string
-		refusal string
+		name      string
+		define    func(*streams.Topology)
+		want      []string
+		rejection string
 	}{
 		{name: "branches", define: branches, want: []string{"check-direct"}},
 		{name: "payments", define: payments, want: []string{"accounts-for-payee"}},
@@ -159,9 +159,9 @@ func TestLoops(t *testing.T) {
 				Rows map[string][]*row
 			}](from(t, "events")))
 		}},
-		{name: "JSON changes types", refusal: "WithCodecs on the output of the MapValues at loop_test.go",
+		{name: "JSON changes types", rejection: "WithCodecs on the output of the MapValues at loop_test.go",
 			define: func(t *streams.Topology) { joinCount(parseAs[map[string]any](from(t, "events"))) }},
-		{name: "no codec", refusal: "before the JoinTable at loop_test.go",
+		{name: "no codec", rejection: "before the JoinTable at loop_test.go",
 			define: func(t *streams.Topology) { joinCount(parseAs[private](from(t, "events"))) }},
 		{name: "no codec, in arrival order", define: func(t *streams.Topology) {
 			joinCount(parseAs[private](from(t, "events").ArrivalOrder()))
@@ -170,7 +170,7 @@ func TestLoops(t *testing.T) {
 			joinCount(parseAs[private](from(t, "events")))
 			t.PreferOrder()
 		}},
-		{name: "custom partitioner", refusal: "app-last-repartition",
+		{name: "custom partitioner", rejection: "app-last-repartition",
 			define: func(t *streams.Topology) {
 				in := from(t, "events")
 				join(in.AssumeCopartitioned(), rekey(in).GroupByKey().Reduce("last", last), "join")
@@ -182,8 +182,8 @@ func TestLoops(t *testing.T) {
 				t.Errorf("split topics (-want +got):\n%s\n%v", diff, g)
 			}
 			err := g.CheckLoops(&manifest.Topology{})
-			if (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
-				t.Errorf("CheckLoops = %v, want %q", err, c.refusal)
+			if (err != nil) != (c.rejection != "") || err != nil && !strings.Contains(err.Error(), c.rejection) {
+				t.Errorf("CheckLoops = %v, want %q", err, c.rejection)
 			}
 		})
 	}
@@ -264,7 +264,7 @@ func TestDeployedTableIsNotCopied(t *testing.T) {
 	}
 }
 
-func TestWaitsOnlyIfAStepCanTell(t *testing.T) {
+func TestWaitsOnlyIfAStepIsOrderSensitive(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		step  func(stream) stream

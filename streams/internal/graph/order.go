@@ -195,7 +195,7 @@ func (g *Graph) WaitsFor(t, other *Topic) bool {
 	if t == other || !delayed {
 		return true
 	}
-	canTell := func(n *Node) bool {
+	isOrderSensitive := func(n *Node) bool {
 		inputs := g.inputsOf(n)
 		// The responses of a foreign-key join are compared with the current rows of its left table.
 		hasBoth := len(n.Stores) > 0 && slices.ContainsFunc(inputs, func(input *Topic) bool {
@@ -203,7 +203,7 @@ func (g *Graph) WaitsFor(t, other *Topic) bool {
 		})
 		return (hasBoth || n.isTimed()) && slices.Contains(inputs, other)
 	}
-	return !g.causes(t, other) && slices.ContainsFunc(g.nodes, canTell)
+	return !g.causes(t, other) && slices.ContainsFunc(g.nodes, isOrderSensitive)
 }
 
 func (g *Graph) followsResponses(t *Topic) bool {

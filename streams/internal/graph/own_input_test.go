@@ -25,9 +25,9 @@ func TestStepsAfterAnOwnInput(t *testing.T) {
 	latest := func(own, _ stream) { rekey(own).ToTable("s") }
 	join := func(own, other stream) { streams.JoinTable(other, own.ToTable("s"), "j", first) }
 	for name, c := range map[string]struct {
-		write   func(stream) stream
-		read    func(own, other stream)
-		refused bool
+		write    func(stream) stream
+		read     func(own, other stream)
+		rejected bool
 	}{
 		"table":             {same, table, false},
 		"count":             {rekey, count, false},
@@ -48,8 +48,8 @@ func TestStepsAfterAnOwnInput(t *testing.T) {
 		from := func(t *streams.Topology, _ stream) stream { return streams.From(t, "own", text, text) }
 		g := build(from)
 		_, err := g.Deploy(&manifest.Topology{})
-		refused := strings.Contains(fmt.Sprint(err), `time order of topic "own"`)
-		if refused != c.refused {
+		rejected := strings.Contains(fmt.Sprint(err), `time order of topic "own"`)
+		if rejected != c.rejected {
 			t.Errorf("%s: the error is %v", name, err)
 		}
 		if _, err := g.Deploy(new(g.Describe())); err != nil || !g.HasVariants() {

@@ -35,9 +35,9 @@ func (c *Check) isUnrestored(b manifest.Binding) bool {
 	return c.isInternal(b.Topic) && b.ID != manifest.ID{} && !c.Ancestry[b.Topic].Continues(b.ID)
 }
 
-// isForgotten reports whether a pattern may have read a restored topic before it was deleted, which
+// mayBeUnrecorded reports whether a pattern may have read a restored topic before it was deleted, which
 // has removed its binding.
-func (c *Check) isForgotten(topic string) bool {
+func (c *Check) mayBeUnrecorded(topic string) bool {
 	m := c.Log.Latest
 	if m == nil || len(c.Ancestry[topic].Ancestors) == 0 {
 		return false
@@ -79,7 +79,7 @@ func (c *comparison) compareTopics(names []string) {
 		loads := func(s *graph.Store) bool { return s.Changelog == name }
 		ancestors := c.topics[name].Ancestors
 		for _, a := range ancestors[max(len(ancestors)-restores, 0):] {
-			if a.Damaged {
+			if a.HasLoss {
 				c.differ(name, "topic %q was restored from a damaged backup, and lacks records", name)
 			}
 			if a.NotBackedUp && slices.ContainsFunc(c.Graph.Stores, loads) {

@@ -93,7 +93,7 @@ func (c *Check) load(t *commit, offsets []gateway.Offset) {
 		if in.origin == committed {
 			stamps = append(stamps, in.stamp)
 		}
-		if in.origin == lost && c.isForgotten(in.Topic) {
+		if in.origin == lost && c.mayBeUnrecorded(in.Topic) {
 			t.restores = max(t.restores, 1)
 		}
 		t.restores = max(t.restores, restoresSince(c.Ancestry[in.Topic], in.id))
@@ -148,7 +148,7 @@ func (c *Check) loadInput(in *input, offset gateway.Offset) {
 // loadStart handles an input without a committed offset.
 func (c *Check) loadStart(in *input) {
 	m := c.Log.Latest
-	if m == nil || c.isForgotten(in.Topic) {
+	if m == nil || c.mayBeUnrecorded(in.Topic) {
 		in.origin = lost
 		return
 	}

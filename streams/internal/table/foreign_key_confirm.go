@@ -46,8 +46,8 @@ func (r foreignResponse) Marked(foreignKey []byte, immediate bool) foreignRespon
 // IsImmediate reports whether the response is marked as immediate.
 func (r foreignResponse) IsImmediate() bool { return r.Partition&immediateBit != 0 }
 
-// MayAnswer reports whether the response has the digest of this foreign key, or no digest.
-func (r foreignResponse) MayAnswer(foreignKey []byte) bool {
+// MayMatch reports whether the response has the digest of this foreign key, or no digest.
+func (r foreignResponse) MayMatch(foreignKey []byte) bool {
 	return r.Partition&digestBit == 0 || r.Partition&^immediateBit == digestOf(foreignKey)
 }
 

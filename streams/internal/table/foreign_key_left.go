@@ -98,7 +98,7 @@ func (r *requester[K, L]) accept(key K, response foreignResponse, m message) (Ro
 	row, hash := r.read(key)
 	foreignKey := r.currentKey(key, row)
 	switch {
-	case hash == response.Hash && response.MayAnswer(foreignKey):
+	case hash == response.Hash && response.MayMatch(foreignKey):
 		return row, true
 	case !row.Present: // a deletion has its own response, and an expiry emits nothing
 	case response.Hash.IsConfirmation():

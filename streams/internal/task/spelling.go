@@ -11,17 +11,17 @@ type Spellings struct {
 	Complete   bool // all records that the topic has ever had were read
 }
 
-// Judge finds the spellings of keys.
-type Judge struct {
+// Detector finds the spellings of keys.
+type Detector struct {
 	Codec string // its name
 	Add   func(key []byte, found *Spellings)
 }
 
 // Survey passes the newest keys of a topic to judge, unless it has a result for the two.
-type Survey func(topic string, judge Judge) (Spellings, error)
+type Survey func(topic string, detector Detector) (Spellings, error)
 
 // InputHasOtherSpelling surveys the user's topics whose records reach the task.
-func (o *Operator) InputHasOtherSpelling(judge Judge) bool {
+func (o *Operator) InputHasOtherSpelling(detector Detector) bool {
 	c := &o.task.config
 	sub := c.Graph.Subtopologies[c.Subtopology]
 	var names []string
@@ -30,17 +30,17 @@ func (o *Operator) InputHasOtherSpelling(judge Judge) bool {
 			names = append(names, c.Partitions.Names(t)...)
 		}
 	}
-	hasOther := func(name string) bool { return o.Spellings(name, judge).Other }
+	hasOther := func(name string) bool { return o.Spellings(name, detector).Other }
 	return slices.ContainsFunc(names[:min(len(names), surveyedInputsMax)], hasOther)
 }
 
 // Spellings surveys a topic. It can block, and has the step retried if the brokers fail.
-func (o *Operator) Spellings(topic string, judge Judge) Spellings {
+func (o *Operator) Spellings(topic string, detector Detector) Spellings {
 	survey := o.task.config.Survey
 	if survey == nil {
 		return Spellings{}
 	}
-	found, err := survey(topic, judge)
+	found, err := survey(topic, detector)
 	if err != nil {
 		o.Fail(Outage{Err: err})
 	}

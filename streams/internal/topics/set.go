@@ -45,8 +45,8 @@ func (s *Set) Continues(topic string, id [16]byte) bool {
 func (s *Set) Holds(p gateway.TopicPartition, id [16]byte, offset int64) bool {
 	t := s.Ancestry[p.Topic]
 	end, related := t.Shared(id, p.Partition)
-	damaged := slices.ContainsFunc(t.Ancestors, func(a ancestry.Ancestor) bool { return a.Damaged })
-	return s.IDs[p.Topic] == id || (related && offset <= end && !damaged)
+	hasLoss := slices.ContainsFunc(t.Ancestors, func(a ancestry.Ancestor) bool { return a.HasLoss })
+	return s.IDs[p.Topic] == id || (related && offset <= end && !hasLoss)
 }
 
 // Recreated returns a topic of s that has another ID in next, or "".

@@ -10,8 +10,8 @@ import (
 	"odradek/dev/testkit/suite"
 )
 
-// forgetClosing leaves a store as the first release would have written it.
-func forgetClosing(t rapid.TB, d *loggedStore, kind Kind) {
+// dropClosing leaves a store as the first release would have written it.
+func dropClosing(t rapid.TB, d *loggedStore, kind Kind) {
 	o := operator{store: d.Store}
 	_, err := o.begin(kind, 0)
 	suite.NoError(t, err)
@@ -45,7 +45,7 @@ func checkChangesOfGrace(t *rapid.T, spec Spec) {
 	}
 	for step := range 70 {
 		if step <= released {
-			forgetClosing(t, d, spec.Kind)
+			dropClosing(t, d, spec.Kind)
 		}
 		if step == 0 || step >= released && rapid.IntRange(0, 3).Draw(t, "redeploy") == 0 {
 			spec.Grace = rapid.Int64Range(0, 30).Draw(t, "grace")
@@ -84,7 +84,7 @@ func TestUnmatchedRecordStaysUnmatchedWhenGraceIsRaised(t *testing.T) {
 			process(2, 'b', Left, "open", 1002)
 			process(2, 'c', closer, "other", 1013)
 			if released {
-				forgetClosing(t, d, joined)
+				dropClosing(t, d, joined)
 			}
 			equal(t, "late", true, process(500, 'd', Right, "closed", 1001))
 			process(2, 'e', Right, "other", 1013)

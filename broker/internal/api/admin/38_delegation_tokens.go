@@ -18,7 +18,7 @@ import (
 func (h *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Response {
 	// Tokens require an authenticated user, and a token must not be used to obtain more tokens.
 	if q.Caller.Principal == kafka.Anonymous() || q.Caller.ByToken {
-		return controller.RefuseTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
+		return controller.RejectTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
 	}
 	if body, ok := q.Body.(*kmsg.DescribeDelegationTokenRequest); ok {
 		return h.scan(t, len(body.Owners), func(v controller.View) kmsg.Response {

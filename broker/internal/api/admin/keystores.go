@@ -112,7 +112,7 @@ func (h *Handler) checkKeystores(t *task.Task, records []record.Record, code *in
 		}
 		var err error
 		settings := layers.TLS(listener)
-		h.World.Beside(t, func() { err = h.keystores.Check(listener, settings) })
+		h.World.OnWorker(t, func() { err = h.keystores.Check(listener, settings) })
 		if err != nil {
 			*code = int16(kafka.ErrInvalidRequest)
 			*message = kmsg.StringPtr(fmt.Sprintf("listener %s: %v", listener, err))

@@ -120,5 +120,5 @@ func (h *TelemetryHandler) clientInstance(
 func (h *TelemetryHandler) telemetryWork(t *task.Task, work func()) {
 	h.working.Acquire(t, "the telemetry of other clients")
 	defer h.working.Release()
-	h.World.Beside(t, work)
+	h.World.OnWorker(t, work)
 }

@@ -27,7 +27,7 @@ func TestReadsFollowTheRules(t *testing.T) {
 		draw := func(label string, low, high int) int { return rapid.IntRange(low, high).Draw(t, label) }
 		r := replica.New("orders", l, kafka.TopicPartition{}, 1)
 		defer r.Retire()
-		r.ForgetHighWatermark()
+		r.ResetHighWatermark()
 		all := []kafka.BrokerID{1, 2, 3}
 		leader := rapid.SampledFrom([]kafka.BrokerID{1, 2, kafka.NoBroker}).Draw(t, "leader")
 		r.Assign(0, replica.Assignment{Leader: leader, Epoch: 1, Replicas: all, ISR: all[:2]})

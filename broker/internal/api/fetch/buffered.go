@@ -42,8 +42,8 @@ type copyBuffer struct {
 // copyPool keeps the memory of copyBuffers for reuse. It belongs to the connections' shard.
 type copyPool struct {
 	free [][]byte
-	// room is what the pool may keep in addition to its free and lent buffers.
-	room int
+	// headroom is what the pool may keep in addition to its free and lent buffers.
+	headroom int
 	// allowance is what the limits of further buffers may add up to.
 	allowance int
 }
@@ -63,10 +63,10 @@ func (p *copyPool) lend(b *copyBuffer, limit int) {
 
 // take empties a buffer, and keeps its memory if there is room.
 func (p *copyPool) take(b *copyBuffer) {
-	p.room += b.lent
+	p.headroom += b.lent
 	p.allowance += b.limit
-	if size := cap(b.bytes); size > 0 && size <= p.room {
-		p.room -= size
+	if size := cap(b.bytes); size > 0 && size <= p.headroom {
+		p.headroom -= size
 		p.free = append(p.free, b.bytes[:0])
 	}
 	*b = copyBuffer{}

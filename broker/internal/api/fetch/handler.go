@@ -81,9 +81,9 @@ type Handler struct {
 	// that it checked.
 	aclVersion int
 	aclImage   *image.Image
-	// freeFetches pools finished requests for reuse, and may take poolRoom more entries.
-	freeFetches []*fetch
-	poolRoom    int
+	// freeFetches pools finished requests for reuse, and may take poolHeadroom more entries.
+	freeFetches  []*fetch
+	poolHeadroom int
 	// dropSpares clears spares when they are no longer used.
 	spares     spares
 	dropSpares *task.Timer
@@ -124,7 +124,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.sessionMemory = ctx.Budget.OpenShares(budget.FetchSessions)
 	h.sweep = ctx.World.Loop.NewTimer(h.sweepSessions)
 	h.pollMemory = ctx.Budget.OpenShares(budget.Responses)
-	h.poolRoom = ctx.MemoryShare(pooledDivisor, pooledBytes) / entryBytes
+	h.poolHeadroom = ctx.MemoryShare(pooledDivisor, pooledBytes) / entryBytes
 	h.dropSpares = ctx.World.Loop.NewTimer(func() { h.spares = spares{} })
 	h.retryWorkMax = ctx.World.Limit("work on woken fetches per turn", 1, retryWorkMax)
 	h.wideEntries = ctx.World.Limit("partitions of a fetch without a task", 1, wideEntries)
@@ -134,7 +134,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
 	h.bufferedPerLeg = ctx.World.Limit("buffered bytes of a fetch leg", 1,
 		ctx.MemoryShare(bufferedDivisor, max(bufferedBytesMax/shards, copiedPerLegMin)))
-	h.copyPool.room = ctx.MemoryShare(bufferedDivisor, 2*bufferedBytesMax)
+	h.copyPool.headroom = ctx.MemoryShare(bufferedDivisor, 2*bufferedBytesMax)
 	h.copyPool.allowance = ctx.MemoryShare(allBufferedDivisor, allBufferedBytesMax)
 	h.checkedBytesMax = int64(ctx.World.Limit("checked bytes of a fetch", 1,
 		ctx.MemoryShare(bufferedDivisor, bufferedBytesMax)))

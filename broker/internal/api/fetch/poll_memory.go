@@ -94,7 +94,7 @@ func (h *Handler) takeFetch() *fetch {
 		f := h.freeFetches[n-1]
 		h.freeFetches[n-1] = nil
 		h.freeFetches = h.freeFetches[:n-1]
-		h.poolRoom += cap(f.entries)
+		h.poolHeadroom += cap(f.entries)
 		return f
 	}
 	f := &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
@@ -109,7 +109,7 @@ func (h *Handler) recycleFetch(f *fetch) {
 	assert.That(!f.waiting, "a fetch responds after its wait")
 	size := cap(f.entries)
 	// The parsed request can be larger than the entries, if it was rejected or removed partitions.
-	fits := size <= min(shard.PooledEntriesMax, h.poolRoom) &&
+	fits := size <= min(shard.PooledEntriesMax, h.poolHeadroom) &&
 		len(f.raw.Body) <= max(size, 1)*entryBytes
 	f.releaseFrame()
 	f.pass.Release()
@@ -123,7 +123,7 @@ func (h *Handler) recycleFetch(f *fetch) {
 	f.chunks = f.chunks[:0]
 	if fits && len(h.freeFetches) < shard.PooledRequestsMax {
 		h.freeFetches = append(h.freeFetches, f)
-		h.poolRoom -= size
+		h.poolHeadroom -= size
 	} else {
 		f.donate()
 	}

@@ -80,7 +80,7 @@ func (f *fetch) respond(t *task.Task) {
 // recordInSession stores a partition's outcome in the fetch session, and reports whether the
 // response must include it.
 func (f *fetch) recordInSession(p *fetchsession.Partition, o *fetchOutcome) bool {
-	changed := f.session.Tell(p, fetchsession.Answered{Error: o.code, HighWatermark: o.highWatermark,
+	changed := f.session.Report(p, fetchsession.Result{Error: o.code, HighWatermark: o.highWatermark,
 		LogStartOffset: o.logStartOffset, Bytes: o.bytes(), Always: o.diverging || o.redirected})
 	return changed || !f.incremental
 }
@@ -96,7 +96,7 @@ func (f *fetch) send(t *task.Task) {
 	}
 	if t != nil && h.isHuge(len(f.entries)) {
 		var frame []byte
-		h.World.Beside(t, func() { frame = f.encode(make([]byte, 0, len(f.entries)*encodedEntryBytes)) })
+		h.World.OnWorker(t, func() { frame = f.encode(make([]byte, 0, len(f.entries)*encodedEntryBytes)) })
 		h.sessions.Scratch = frame
 	} else {
 		h.sessions.Scratch = f.encode(h.sessions.Scratch[:0])

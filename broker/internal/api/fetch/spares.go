@@ -42,7 +42,7 @@ func (f *fetch) parse(t *task.Task) error {
 		return f.decode()
 	}
 	var err error
-	f.handler.World.Beside(t, func() { err = f.decode() })
+	f.handler.World.OnWorker(t, func() { err = f.decode() })
 	return err
 }
 

@@ -148,7 +148,7 @@ func reserve[T any](t *task.Task, h *Handler, empty []T, count int) []T {
 		return slices.Grow(empty, count)
 	}
 	var made []T
-	h.World.Beside(t, func() { made = make([]T, 0, count) })
+	h.World.OnWorker(t, func() { made = make([]T, 0, count) })
 	return made
 }
 

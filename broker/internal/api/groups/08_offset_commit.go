@@ -86,7 +86,7 @@ func (c *commit) send() {
 	c.location = location
 	switch {
 	case !ok:
-		c.response = group.Refuse(&c.request, kafka.ErrNotCoordinator)
+		c.response = group.Reject(&c.request, kafka.ErrNotCoordinator)
 		c.finish()
 	case location.Shard == c.handler.Index():
 		c.begin(c.handler)
@@ -103,11 +103,11 @@ func (c *commit) begin(owner *Handler) {
 		k.Submit(c.from, &c.request, c)
 		return
 	}
-	c.Refused(kafka.ErrNotCoordinator)
+	c.Reject(kafka.ErrNotCoordinator)
 }
 
-// Answered implements coordinators.Caller.
-func (c *commit) Answered(response kmsg.Response) {
+// Respond implements coordinators.Caller.
+func (c *commit) Respond(response kmsg.Response) {
 	c.response = response
 	if c.owner == c.handler {
 		c.finish()
@@ -116,15 +116,15 @@ func (c *commit) Answered(response kmsg.Response) {
 	c.owner.World.Shards.Send(c.handler.Index(), commitDone{c})
 }
 
-// Refused implements coordinators.Caller. If the commit is too large, only existing partitions get
+// Reject implements coordinators.Caller. If the commit is too large, only existing partitions get
 // the error for an oversized commit. Unknown partitions are still reported as unknown.
-func (c *commit) Refused(code kafka.ErrorCode) {
+func (c *commit) Reject(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
 		existing := offset.NewCommit(c.owner.topics(), &c.request)
-		c.Answered(existing.Refuse(group.WriteError(&c.request, code)))
+		c.Respond(existing.Reject(group.WriteError(&c.request, code)))
 		return
 	}
-	c.Answered(c.owner.router.Kinds.Group.Reject(&c.request, code))
+	c.Respond(c.owner.router.Kinds.Group.Reject(&c.request, code))
 }
 
 // commitDone returns a commit to the connection's shard.

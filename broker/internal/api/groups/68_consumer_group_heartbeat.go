@@ -19,7 +19,7 @@ import (
 func (h *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
 	if !h.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(h.Image) {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	body.SubscribedTopicNames = h.subscriptions.share(body.SubscribedTopicNames)
 	defer h.subscriptions.release()

@@ -17,7 +17,7 @@ import (
 func (h *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
 	if !h.Node.Groups.ConsumerProtocol {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()

@@ -18,7 +18,7 @@ import (
 func (h *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupHeartbeatRequest) (response kmsg.Response) {
 	if !controller.ViewOf(h.Context).ShareGroupsEnabled() {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	body.SubscribedTopicNames = h.subscriptions.share(body.SubscribedTopicNames)
 	defer h.subscriptions.release()

@@ -16,7 +16,7 @@ import (
 func (h *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupDescribeRequest) kmsg.Response {
 	if !controller.ViewOf(h.Context).ShareGroupsEnabled() {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.GroupIDs)
 	response := kmsg.NewPtrShareGroupDescribeResponse()

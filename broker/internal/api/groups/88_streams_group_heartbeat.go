@@ -25,7 +25,7 @@ import (
 func (h *Handler) streamsGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
 	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	if problem := checkTopologyNames(body.Topology); problem != "" {
 		return (&streams.Rejection{Code: kafka.ErrStreamsInvalidTopology, Message: problem}).Response()

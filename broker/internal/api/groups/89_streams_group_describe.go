@@ -18,7 +18,7 @@ import (
 func (h *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
 	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrStreamsGroupDescribeResponse()

@@ -16,7 +16,7 @@ import (
 func (h *Handler) streamsDescriptionUpdate(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupTopologyDescriptionUpdateRequest) kmsg.Response {
 	if !controller.ViewOf(h.Context).StreamsGroupsEnabled() {
-		return group.Refuse(body, kafka.ErrUnsupportedVersion)
+		return group.Reject(body, kafka.ErrUnsupportedVersion)
 	}
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

@@ -16,7 +16,7 @@ import (
 // be authorized, so it is rejected after waiting for any metadata update in progress.
 func (c *commit) authorize() {
 	if !c.ticket.Session.Authorize(wire.KeyOffsetCommit, acl.Group, c.request.Group) {
-		c.response = group.Refuse(&c.request, kafka.ErrGroupAuthorizationFailed)
+		c.response = group.Reject(&c.request, kafka.ErrGroupAuthorizationFailed)
 		c.respond()
 		return
 	}
@@ -44,7 +44,7 @@ func (c *commit) authorizeTopics(t *task.Task) {
 			t.Pace(1)
 		}
 		if code := c.topicError(&topics[i]); code != kafka.None {
-			result := group.Refuse(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
+			result := group.Reject(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
 			c.denied = append(c.denied, result.(*kmsg.OffsetCommitResponse).Topics...)
 			continue
 		}

@@ -77,7 +77,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		Topic:    kafka.ConsumerOffsetsTopic,
 		Creation: controller.OffsetsTopicRequest,
 		Options:  h.groupCoordinatorOptions,
-		Reject:   group.RefuseWrite,
+		Reject:   group.RejectWrite,
 	}
 	return h
 }

@@ -73,7 +73,7 @@ func (c *Collector) Collect(t *task.Task) (result stats.Groups) {
 	offsetsMax, _ := layers.Integer(config.MetricsMaxGroupOffsets)
 	all := slices.Concat(byShard...)
 	reported := all[:min(len(all), int(groupsMax))]
-	c.World.Beside(t, func() {
+	c.World.OnWorker(t, func() {
 		slices.SortFunc(all, comparePriority)
 		selectOffsets(reported, int(offsetsMax))
 	})
@@ -168,11 +168,11 @@ func comparePriority(a, b *candidate) int {
 	return cmp.Or(cmp.Compare(b.committed, a.committed), cmp.Compare(a.ID, b.ID))
 }
 
-func selectOffsets(groups []*candidate, room int) {
+func selectOffsets(groups []*candidate, capacity int) {
 	for _, g := range groups {
-		if 0 < g.size && g.size <= room {
+		if 0 < g.size && g.size <= capacity {
 			g.selected = true
-			room -= g.size
+			capacity -= g.size
 		}
 	}
 }

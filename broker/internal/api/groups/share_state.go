@@ -51,7 +51,7 @@ func (h *Handler) atCoordinator(t *task.Task, id string,
 	}
 	h.shards.On(t, location.Shard, "share group request", func(t *task.Task, owner *Handler) {
 		if c := owner.router.CoordinatorAt(location.Partition); c != nil {
-			if rejected = rejection(c.Refusal()); rejected == nil {
+			if rejected = rejection(c.Rejection()); rejected == nil {
 				rejected = fn(t, owner, c)
 			}
 		}
@@ -206,7 +206,7 @@ func (o *shareOperation) update(t *task.Task,
 	operation func(*share.Group, *share.Call) *share.Rejection) (rejected *share.Rejection) {
 	bytesMax := o.coordinator.Log.BatchBytesMax()
 	fits := true
-	code := o.coordinator.Ask(t,
+	code := o.coordinator.Execute(t,
 		func(machine coordinator.Machine, m coordinator.Moment) (d coordinator.Decision) {
 			d, rejected = machine.(*group.Coordinator).UpdateShareGroup(m, o.groupID, operation)
 			fits = len(d.Records) == 0 || o.coordinator.Fits(d.Records...)

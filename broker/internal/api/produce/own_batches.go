@@ -43,7 +43,7 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 		case reason == done:
 			return awaitReplication(t, hosted, next, deadline)
 		case reason == needsLargeWorker:
-			e.verdict = h.validateBeside(t, b, workerRules(hosted, api.Max, new(batch.Codecs)), nil)
+			e.verdict = h.validateOnWorker(t, b, workerRules(hosted, api.Max, new(batch.Codecs)), nil)
 		}
 	}
 	return kafka.ErrRequestTimedOut

@@ -22,7 +22,7 @@ const workerWorkMin = 2000
 
 // worker validates one batch at a time, so it needs one thread and one set of codec buffers.
 type worker struct {
-	// name is that of the worker's task. The limits of env.World.Beside apply per name.
+	// name is that of the worker's task. The limits of env.World.OnWorker apply per name.
 	name   string
 	atOnce bool
 	lock   task.Lock
@@ -57,7 +57,7 @@ func (leg *produceLeg) validateOnWorker(t *task.Task, w *worker, hosted *partiti
 	rules := workerRules(hosted, p.header.Version, w.codecs)
 	rules.AtOnce = w.atOnce
 	task.Each(t, w.name, 1, 1, func(t *task.Task, _ int) {
-		e.verdict = leg.handler.validateBeside(t, e.records, rules, p.timeQuota)
+		e.verdict = leg.handler.validateOnWorker(t, e.records, rules, p.timeQuota)
 	})
 }
 
@@ -69,13 +69,13 @@ func workerRules(hosted *partitions.Hosted, version int16, codecs *batch.Codecs)
 	return rules
 }
 
-// validateBeside runs batch.Validate on a worker thread, and charges its time unless limit is nil.
+// validateOnWorker runs batch.Validate on a worker thread, and charges its time unless limit is nil.
 // It copies the batch, because the network buffer may be freed at shutdown while the thread still
 // runs.
-func (h *Handler) validateBeside(t *task.Task, records []byte, rules batch.Rules,
+func (h *Handler) validateOnWorker(t *task.Task, records []byte, rules batch.Rules,
 	limit *quota.Limit) *batch.Verdict {
 	records = bytes.Clone(records)
 	verdict := new(batch.Verdict)
-	h.quotas.Beside(t, limit, func() { verdict.Validate(records, &rules) })
+	h.quotas.OnWorker(t, limit, func() { verdict.Validate(records, &rules) })
 	return verdict
 }

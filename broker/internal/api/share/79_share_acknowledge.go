@@ -76,7 +76,7 @@ func (r *request) acknowledge(t *task.Task, renews bool) {
 	if len(r.acks) < shard.WorkerRecordsMin {
 		r.mergeAcks()
 	} else {
-		r.handler.World.Beside(t, r.mergeAcks)
+		r.handler.World.OnWorker(t, r.mergeAcks)
 	}
 	shards := make([]int, 0, 8)
 	for i := range r.acks {

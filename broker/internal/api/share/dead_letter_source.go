@@ -99,7 +99,7 @@ func (w *DeadLetterWriter) decode(t *task.Task, e *deadLetterEncoder, batches []
 	if slices.ContainsFunc(batches, func(b batch.Batch) bool {
 		return len(b) > sourceBytesMax || b.Codec() != batch.Uncompressed
 	}) {
-		w.World.Beside(t, work)
+		w.World.OnWorker(t, work)
 	} else {
 		work()
 	}

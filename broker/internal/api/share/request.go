@@ -85,7 +85,7 @@ func (r *request) handle(t *task.Task) bool {
 	if len(r.raw.Body) <= r.handler.inlineBytesMax {
 		r.decode()
 	} else {
-		r.handler.World.Beside(t, r.decode)
+		r.handler.World.OnWorker(t, r.decode)
 	}
 	r.raw.Frame.Release() // neither request has a field that refers to the frame
 	switch body := r.body.(type) {

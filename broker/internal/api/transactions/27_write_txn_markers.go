@@ -186,8 +186,8 @@ func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
 		if !w.hosted.Leads() {
 			return kafka.ErrNotLeaderOrFollower
 		}
-		b := batch.BuildEndMarker(kind,
-			batch.EndMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
+		b := batch.BuildTransactionMarker(kind,
+			batch.TransactionMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
 			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), h.World.Clock.Wall())
 		bumped := m.TransactionVersion >= epochBumpVersion
 		if code := w.hosted.Log.MayEnd(b, bumped); code != kafka.None {

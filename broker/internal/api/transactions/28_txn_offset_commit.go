@@ -21,7 +21,7 @@ func (h *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	kind := &h.router.Kinds.Group
 	location, ok := h.router.Locate(kind, body.Group)
 	if !ok {
-		return group.Refuse(body, kafka.ErrNotCoordinator)
+		return group.Reject(body, kafka.ErrNotCoordinator)
 	}
 	from := q.Client()
 	h.shards.On(t, location.Shard, "TxnOffsetCommit at the coordinator",
@@ -80,7 +80,7 @@ func (h *Handler) markUnknown(version int16, result *kmsg.TxnOffsetCommitRespons
 func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	hosted := h.partitions.Get(id)
-	if c := h.router.CoordinatorAt(id); c == nil || hosted == nil || c.Refusal() != kafka.None ||
+	if c := h.router.CoordinatorAt(id); c == nil || hosted == nil || c.Rejection() != kafka.None ||
 		!h.anyPartitionExists(body) {
 		return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 	}
@@ -92,7 +92,7 @@ func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 		defer v.Release()
 		h.Verify(t, body.TransactionalID, producer, add, v)
 		if code := v.Result(); code != kafka.None {
-			return group.Refuse(body, offsetCommitCode(code, body.Version))
+			return group.Reject(body, offsetCommitCode(code, body.Version))
 		}
 	}
 	return h.router.Call(t, &h.router.Kinds.Group, id, from, body)

@@ -70,7 +70,7 @@ func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 		}
 	}
 	if patterned {
-		h.World.Beside(t, func() { // on a worker thread, because matching may be slow
+		h.World.OnWorker(t, func() { // on a worker thread, because matching may be slow
 			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
 				func(item kmsg.ListTransactionsResponseTransactionState) bool {
 					return !wanted.Matches(item.TransactionalID)

@@ -61,7 +61,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		Creation: controller.TransactionTopicRequest,
 		Options:  h.transactionCoordinatorOptions,
 		Reject: func(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
-			return txn.Refuse(q, group.WriteError(q, code))
+			return txn.Reject(q, group.WriteError(q, code))
 		},
 	}
 	return h

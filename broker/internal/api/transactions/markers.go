@@ -56,7 +56,7 @@ func (h *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition 
 
 // writeCompletion writes CompleteCommit or CompleteAbort. It returns false if it must be retried.
 func (h *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
-	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+	code := c.Execute(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.(*txn.Coordinator).Complete(m, end)
 	})
 	// Do not retry if the coordinator is reloading: it restarts the completion once it has loaded.
@@ -143,7 +143,7 @@ func isMarkerDone(code kafka.ErrorCode) bool {
 
 func (h *Handler) markerDone(hosted *partitions.Hosted, end *txn.End, p record.Partition) {
 	if c := h.router.CoordinatorAt(hosted.Partition); c != nil && c.Machine() != nil {
-		c.Machine().(*txn.Coordinator).Told(end, p)
+		c.Machine().(*txn.Coordinator).MarkerWritten(end, p)
 	}
 }
 

@@ -111,17 +111,17 @@ func (w *world) handle() {
 	next, nextReloaded := w.model, w.model
 	nextReloaded.failOver()
 	for i, q := range handled {
-		got := resultOf(d.Answers[i].Response)
+		got := resultOf(d.Responses[i].Response)
 		w.t.Logf("%s: %v", q.text, got)
 		w.equal("the response", got, q.predict(&next))
-		w.equal("the response after a reload", resultOf(reloaded.Answers[i].Response),
+		w.equal("the response after a reload", resultOf(reloaded.Responses[i].Response),
 			q.predict(&nextReloaded))
 	}
 	written := w.write(d, next)
 	for i, q := range handled {
-		response := d.Answers[i].Response
+		response := d.Responses[i].Response
 		if !written || w.fault(12) { // a write can also succeed after its timeout
-			response = txn.Refuse(q.body, kafka.ErrCoordinatorNotAvailable)
+			response = txn.Reject(q.body, kafka.ErrCoordinatorNotAvailable)
 		}
 		w.messages = append(w.messages, func() { q.respond(resultOf(response)) })
 	}
@@ -146,7 +146,7 @@ func resultOf(response kmsg.Response) result {
 func (w *world) checkStates() {
 	q := &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{nameOf(0), nameOf(1)}}
 	d, _ := w.machine.Handle(w.moment(), []coordinator.Request{{Body: q}})
-	for i, got := range d.Answers[0].Response.(*kmsg.DescribeTransactionsResponse).TransactionStates {
+	for i, got := range d.Responses[0].Response.(*kmsg.DescribeTransactionsResponse).TransactionStates {
 		id := &w.ids[i]
 		w.equal("the state", got.State, id.state())
 		if !id.exists {
@@ -210,7 +210,7 @@ func (w *world) sendMarker(c *completion, p record.Partition) {
 		}
 		w.t.Logf("partition %d has the marker of %v", p.Partition, c.of)
 		c.marked[p.Partition] = true
-		machine.Told(&c.End, p)
+		machine.MarkerWritten(&c.End, p)
 	})
 }
 

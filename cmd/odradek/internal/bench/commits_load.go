@@ -13,7 +13,7 @@ import (
 	"odradek/netio"
 )
 
-// commitLoad runs all committers on one thread. It implements env.Door, the callbacks through which
+// commitLoad runs all committers on one thread. It implements env.ConnHandler, the callbacks through which
 // the event loop delivers connection events. It uses the broker's event loop instead of rawconn,
 // because the loop needs less CPU for many connections and the client must not be the bottleneck.
 type commitLoad struct {
@@ -61,10 +61,10 @@ func (l *commitLoad) connect(t *task.Task, w *env.World, i int, to env.Address) 
 	c.commit()
 }
 
-// Opened implements env.Door. There are no inbound connections.
+// Opened implements env.ConnHandler. There are no inbound connections.
 func (l *commitLoad) Opened(env.Conn) {}
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (l *commitLoad) Received(conn env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	c := conn.Attached().(*committer)
@@ -79,7 +79,7 @@ func (l *commitLoad) Received(conn env.Conn, frame *env.Frame) {
 	c.commit()
 }
 
-// Closed implements env.Door. It fails the run unless the cause is env.ErrClosed, which is how the
+// Closed implements env.ConnHandler. It fails the run unless the cause is env.ErrClosed, which is how the
 // event loop closes the connections at the end of the run.
 func (l *commitLoad) Closed(_ env.Conn, cause error) {
 	switch {

@@ -61,7 +61,7 @@ func TestRefusedConnectionsFailTheRowWithTheirCause(t *testing.T) {
 		name: "refused", size: 1, settings: "max.connections.per.ip=20", script: func(t *trial) {
 			newGrowthLoad(t.ctx, t.address).connect(30)
 			t.await("warnings", 1, func() int {
-				return strings.Count(t.cluster.broker.Said(), "connections are refused")
+				return strings.Count(t.cluster.broker.OutputTail(), "connections are refused")
 			})
 			t.connect(30)
 		}})
@@ -79,7 +79,7 @@ func TestFencingIsDetected(t *testing.T) {
 		t.step("stall")
 		t.check(t.cluster.broker.Freeze())
 		t.await("fencings", 1, func() int {
-			return min(1, strings.Count(t.cluster.nodes[1].Said(), "broker fenced"))
+			return min(1, strings.Count(t.cluster.nodes[1].OutputTail(), "broker fenced"))
 		})
 		t.check(t.cluster.broker.Thaw())
 	}

@@ -62,7 +62,7 @@ func (b *growthBench) runTrial(ctx context.Context, d dimension, size int) trial
 	}
 	// Prefer a node's crash, which probably caused any other error.
 	if err := cmp.Or(c.exitError(), t.failure()); err != nil {
-		t.err = fmt.Errorf("%s: %w%s", t.phase, err, connectionWarning(c.broker.Said()))
+		t.err = fmt.Errorf("%s: %w%s", t.phase, err, connectionWarning(c.broker.OutputTail()))
 	}
 	interrupted := errors.Is(ctx.Err(), context.Canceled)
 	if interrupted {

@@ -189,7 +189,7 @@ func (r *reassignment) approve(ctx context.Context, plan *rebalance.Plan, effect
 		return !r.guard.DryRun(), nil
 	}
 	approved, err := r.Approve(ctx, r.guard, safety.Impact{Effects: effects})
-	if !approved || !r.guard.Asked() {
+	if !approved || !r.guard.Prompted() {
 		return approved, err
 	}
 	now, err := r.cluster.ReadAssignments(ctx)

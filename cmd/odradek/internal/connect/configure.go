@@ -117,7 +117,7 @@ func deleteConnector(ctx context.Context, r *remote, guard *safety.Guard, name s
 // verify fails if a connector no longer has the settings that a preview was based on.
 func (r *remote) verify(ctx context.Context, guard *safety.Guard, name string,
 	shown connectapi.Config) error {
-	if !guard.Asked() {
+	if !guard.Prompted() {
 		return nil
 	}
 	current, err := r.Config(ctx, name)

@@ -128,7 +128,7 @@ func (r offsetsTarget) approveChange(ctx context.Context, guard *safety.Guard,
 		return r.approve(ctx, guard, append(effects, "end its run, if one is in progress")...)
 	}
 	approved, err := r.approve(ctx, guard, effects...)
-	if !approved || !guard.Asked() || shown == nil {
+	if !approved || !guard.Prompted() || shown == nil {
 		return approved, err
 	}
 	current, err := r.preview(ctx, guard)

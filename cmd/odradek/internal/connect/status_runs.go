@@ -91,7 +91,7 @@ func withInventory(c *cli.Console, command *cobra.Command,
 	return command
 }
 
-// addRuns adds the connectors of `connect run`. Beside those of a worker, it adds only live ones.
+// addRuns adds the connectors of `connect run`. OnWorker those of a worker, it adds only live ones.
 func (v *inventory) addRuns(
 	ctx context.Context, cluster *connection.Connector,
 ) (admin.ConnectorRuns, error) {

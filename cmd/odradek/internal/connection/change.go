@@ -54,7 +54,7 @@ func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 		}
 		ctx, cancel := context.WithTimeout(command.Context(), 3*k.Timeout)
 		defer cancel()
-		if !guard.Asked() {
+		if !guard.Prompted() {
 			ctx = impact.Unattended(ctx)
 		} else if change.Basis != nil {
 			now, err := prepare(ctx, client)

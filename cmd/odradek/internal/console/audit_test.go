@@ -42,7 +42,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 	readOnly, foreign := startConsole(t, Config{ReadOnly: true}, broker),
 		startConsole(t, Config{}, broker)
 	foreign.header.Set("Sec-Fetch-Site", "cross-site")
-	refusals := map[string]*wholeConsole{"read-only": readOnly, "another site": foreign,
+	rejections := map[string]*wholeConsole{"read-only": readOnly, "another site": foreign,
 		"Not signed in": startConsole(t, Config{}, startWithPassword(t, "p"))}
 	startConsole(t, Config{}, broker).logs("/connectors/db/stop", "", "refused", "no Connect worker")
 	own := readOnly.server.gate.Patterns()
@@ -62,7 +62,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 			t.Errorf("%s needs a name and an object in actions.go", pattern)
 		}
 		target := wildcard.ReplaceAllString(strings.TrimPrefix(pattern, "POST "), "it")
-		for reason, c := range refusals {
+		for reason, c := range rejections {
 			if c != foreign && slices.Contains(own, pattern) {
 				continue
 			}
@@ -77,28 +77,28 @@ func TestEveryChangeIsAudited(t *testing.T) {
 
 func TestAuditNamesTheChange(t *testing.T) {
 	c := startPopulated(t, Config{})
-	const applied, refused = "outcome=applied", "outcome=refused"
+	const applied, rejected = "outcome=applied", "outcome=refused"
 	c.logs("/new/topic", "name=a&partitions=2&settings=retention.ms=1h", applied, "object=a",
 		"partitions: 2", "retention.ms: (none) -> 3600000")
-	c.logs("/new/topic", "name=b&settings=ssl.key.password=s3cret", refused, "object=b")
+	c.logs("/new/topic", "name=b&settings=ssl.key.password=s3cret", rejected, "object=b")
 	c.logs("/topics/a/settings/retention.ms", "value=2h", applied, "3600000 -> 7200000")
-	c.logs("/topics/a/settings/retention.ms", "value=soon", refused, "value=soon")
+	c.logs("/topics/a/settings/retention.ms", "value=soon", rejected, "value=soon")
 	c.logs("/topics/a/add-partitions", "partitions=3")
 	c.logs("/topics/a/add-partitions", "partitions=3&confirm=yes", applied, "partitions: 2 -> 3")
 	c.logs("/topics/a/elect", "", "outcome=unchanged")
 	c.logs("/topics/a/produce", "key=s3cret&value=s3cret", applied, "offset 0")
-	c.logs("/topics/a/produce", "header-name=s3cret&header-value=z&header-encoding=hex", refused)
+	c.logs("/topics/a/produce", "header-name=s3cret&header-value=z&header-encoding=hex", rejected)
 	c.logs("/new/reassignment", "topic=a&partition=0&replicas=1")
-	c.logs("/new/reassignment", "topic=a&partition=0&replicas=1&reviewed=x", refused, "[1] -> [1]")
+	c.logs("/new/reassignment", "topic=a&partition=0&replicas=1&reviewed=x", rejected, "[1] -> [1]")
 	c.logs("/topics/a/delete", "")
-	c.logs("/topics/a/delete", "confirm=b", refused, "does not match")
+	c.logs("/topics/a/delete", "confirm=b", rejected, "does not match")
 	c.logs("/topics/a/delete", "confirm=a", applied, "3 partitions")
-	c.logs("/topics/__consumer_offsets/delete", "confirm=__consumer_offsets", refused, "internal")
+	c.logs("/topics/__consumer_offsets/delete", "confirm=__consumer_offsets", rejected, "internal")
 	c.logs("/groups/billing/reset", "plan=orders 0 4 2", applied, "orders-0: 4 -> 2")
 	c.logs("/topics/orders/delete-records", "scope=all&confirm=orders", applied, "0 -> 10")
 	c.logs("/queues/jobs/settings", "share.delivery.count.limit=3&confirm=yes", applied, "5 -> 3")
 	c.logs("/users/ann/password", "password=s3cret&repeat=s3cret", applied, "object=ann")
-	c.logs("/users/ann/password", "password=%s3cret", refused, "percent sign")
+	c.logs("/users/ann/password", "password=%s3cret", rejected, "percent sign")
 	c.logs("/new/acl", "principal=ann&topic=pay*")
 	c.logs("/new/acl", "principal=ann&topic=pay*&confirm=yes", applied, "User:ann", "WRITE", "pay")
 	c.logs("/quotas/edit?user=ann", "producer_byte_rate=2MiB/s", applied, "1 MiB/s -> 2 MiB/s")
@@ -108,14 +108,14 @@ func TestAuditNamesTheChange(t *testing.T) {
 	revision := digest.FindString(c.send("GET", "/connectors/db/edit", "").Body.String())
 	c.logs("/new/connector", definition+"&validate")
 	c.logs("/new/connector", definition, applied, "object=db", "connector.class: (none) -> C")
-	c.logs("/new/connector", `definition={"s3cret": [`, refused)
-	c.logs("/new/connector", "definition=name=db\npin=s3cret", refused, "object=db")
-	c.logs("/new/connector", "definition=name=db connector.class=C pin=s3cret", refused)
+	c.logs("/new/connector", `definition={"s3cret": [`, rejected)
+	c.logs("/new/connector", "definition=name=db\npin=s3cret", rejected, "object=db")
+	c.logs("/new/connector", "definition=name=db connector.class=C pin=s3cret", rejected)
 	c.logs("/connectors/db/edit", definition+"tasks.max=2&revision="+revision, applied,
 		"pin: [hidden] -> [hidden]; tasks.max: (none) -> 2")
 }
 
-func TestPartlyAppliedChangesAreNotRefusals(t *testing.T) {
+func TestPartlyAppliedChangesAreNotRejections(t *testing.T) {
 	f := newGroupsFixture(t, nodetest.Topic("locked", 1),
 		nodetest.Setting("allow.everyone.if.no.acl.found", "true"), nodetest.Setting(
 			"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
@@ -194,7 +194,7 @@ func TestAuditLinesAreBounded(t *testing.T) {
 	}
 }
 
-func TestOnlyAnonymousRefusalsAreRateLimited(t *testing.T) {
+func TestOnlyAnonymousRejectionsAreRateLimited(t *testing.T) {
 	t.Parallel()
 	open := startConsole(t, Config{}, nodetest.Start(t).Addr(1))
 	secured := startConsole(t, Config{}, startWithPassword(t, "p"))

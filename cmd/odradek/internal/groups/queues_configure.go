@@ -216,7 +216,7 @@ func (o *queueConfigureOptions) run(command *cobra.Command, args []string) error
 				kmsg.ConfigResourceTypeGroupConfig, o.spec.Name)
 			found := impact.OfQueueSpec(ctx, c.kafka, o.spec)
 			_, err := o.Approve(ctx, o.guard, safety.From(found))
-			if err == nil && o.guard.Asked() {
+			if err == nil && o.guard.Prompted() {
 				err = snapshot.Verify(ctx)
 			}
 			if err != nil {

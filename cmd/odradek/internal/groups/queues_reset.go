@@ -106,7 +106,7 @@ func (o *queueResetOptions) apply(
 		}
 		rows.Add(r.Topic, r.Partition, cli.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
 	}
-	previewed := o.guard.DryRun() || o.guard.MayAsk()
+	previewed := o.guard.DryRun() || o.guard.MayPrompt()
 	if previewed {
 		if err := o.Console.Print(rows, *o.asJSON); err != nil {
 			return err

@@ -103,7 +103,7 @@ func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
 	overrides = new([]string)
 	flags.IntVar(&o.Rounds, "rounds", 50, "kill the broker `N` times")
 	flags.IntVar(&o.Nodes, "nodes", 1, "run a cluster of `N` brokers")
-	flags.BoolVar(&o.Cuts, "cuts", false, "also inject network partitions between the nodes")
+	flags.BoolVar(&o.NetworkPartitions, "cuts", false, "also inject network partitions between the nodes")
 	flags.StringVar(&o.Binary, "binary", "",
 		"test the program or Apache Kafka distribution at this `PATH` (default: this program)")
 	flags.StringVar(&o.history, "history", "", "write the history to this `FILE`, for jepsen check")
@@ -143,7 +143,7 @@ func (o *killOptions) validate() error {
 	if o.Nodes < 1 || o.Nodes > cluster.NodesMax {
 		return cli.Usagef("--nodes must be between 1 and %d", cluster.NodesMax)
 	}
-	if o.Cuts && o.Nodes < 3 {
+	if o.NetworkPartitions && o.Nodes < 3 {
 		return cli.Usagef("--cuts requires --nodes 3 or more, so that a majority stays connected")
 	}
 	if o.Load <= 0 || o.Bulk.Partitions < 0 || o.bulkMiB < 0 {

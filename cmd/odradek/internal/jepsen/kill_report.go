@@ -35,10 +35,10 @@ var restartParts = []struct {
 		func(r live.Round) time.Duration { return failoverTime(r, r.Killed > 0) }},
 	{"takeover from a frozen node", "failover after SIGSTOP",
 		func(r live.Round) time.Duration {
-			return failoverTime(r, r.Killed == 0 && !r.Stopped && !r.Cut)
+			return failoverTime(r, r.Killed == 0 && !r.Stopped && !r.Isolated)
 		}},
 	{"takeover from a node that is cut off", "failover after a network partition",
-		func(r live.Round) time.Duration { return failoverTime(r, r.Cut) }},
+		func(r live.Round) time.Duration { return failoverTime(r, r.Isolated) }},
 	{"pause while a node is stopped and started", "pause during a controlled restart",
 		func(r live.Round) time.Duration { return failoverTime(r, r.Stopped) }},
 	{"restart", "restart", func(r live.Round) time.Duration { return r.Restart }},

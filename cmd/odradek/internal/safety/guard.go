@@ -27,7 +27,7 @@ var ErrOutdated = fmt.Errorf("the cluster's state has changed: %w", impact.ErrOu
 type Guard struct {
 	console                     *cli.Console
 	dryRun, yes, force, execute bool
-	needsExecute, asked         bool
+	needsExecute, prompted      bool
 }
 
 // Impact describes a validated change. If it is empty, the change is harmless and needs no
@@ -91,21 +91,21 @@ func Guarded(command *cobra.Command) bool { return command.Annotations[annotatio
 // DryRun reports whether the flags rule out applying the change.
 func (g *Guard) DryRun() bool { return g.dryRun || g.needsExecute && !g.execute && !g.yes }
 
-// MayAsk reports whether Approve asks before a change that is not harmless.
-func (g *Guard) MayAsk() bool {
+// MayPrompt reports whether Approve asks before a change that is not harmless.
+func (g *Guard) MayPrompt() bool {
 	return !g.DryRun() && !g.yes && g.console.Interactive()
 }
 
 // Context returns the context in which to prepare the change; see impact.Unattended.
 func (g *Guard) Context(ctx context.Context) context.Context {
-	if g.DryRun() || g.MayAsk() {
+	if g.DryRun() || g.MayPrompt() {
 		return ctx
 	}
 	return impact.Unattended(ctx)
 }
 
-// Asked reports whether Approve waited at a prompt, during which the cluster may have changed.
-func (g *Guard) Asked() bool { return g.asked }
+// Prompted reports whether Approve waited at a prompt, during which the cluster may have changed.
+func (g *Guard) Prompted() bool { return g.prompted }
 
 // CheckExclusive rejects --execute together with --dry-run.
 func (g *Guard) CheckExclusive() error {
@@ -124,7 +124,7 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 			Hint:    "if this is intended, pass --force"}
 	}
 	harmless := len(impact.Effects)+len(impact.warnings()) == 0
-	if terminal := g.console.Terminal; terminal != nil && !g.console.ErrTerminal && g.MayAsk() {
+	if terminal := g.console.Terminal; terminal != nil && !g.console.ErrTerminal && g.MayPrompt() {
 		g.show(terminal, impact)
 		// Stderr gets its copy after the answer, because tee would write it across the prompt.
 		defer g.show(g.console.Err, impact)
@@ -136,8 +136,8 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 		return false, nil
 	case g.yes || harmless:
 		return true, nil
-	case g.MayAsk():
-		g.asked = true
+	case g.MayPrompt():
+		g.prompted = true
 		err := g.console.Confirm(ctx, "Apply to "+cmp.Or(impact.Target, "the cluster")+"?")
 		return err == nil, err
 	case len(impact.Risks) > 0:

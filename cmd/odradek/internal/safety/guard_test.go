@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/internal/cli"
 )
 
-func TestRedirectedCommandAsksOnTheTerminal(t *testing.T) {
+func TestRedirectedCommandPromptsOnTheTerminal(t *testing.T) {
 	var screen, log strings.Builder
 	terminal := struct {
 		io.Reader
@@ -55,7 +55,7 @@ func TestApprove(t *testing.T) {
 			}
 			got := "previews"
 			switch approved, err := g.Approve(t.Context(), c.impact); {
-			case approved && g.Asked():
+			case approved && g.Prompted():
 				got = "asks"
 			case approved:
 				got = "applies"

@@ -52,7 +52,7 @@ same schema. A version that another schema refers to cannot be deleted.`,
 		} else if approved, err := s.approve(ctx, guard, d.impact(doomed)); !approved {
 			return err
 		}
-		if guard.Asked() {
+		if guard.Prompted() {
 			if now, err := d.find(ctx); err != nil {
 				return err
 			} else if !reflect.DeepEqual(now, doomed) {

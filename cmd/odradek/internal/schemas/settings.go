@@ -150,7 +150,7 @@ func (t *setting) change(
 	if approved, err := t.approve(ctx, guard, impact); !approved {
 		return false, err
 	}
-	if guard.Asked() {
+	if guard.Prompted() {
 		if now, _, err := t.read(c, ctx, scope); err == nil && now != old {
 			return false, safety.ErrOutdated
 		}

@@ -177,7 +177,7 @@ func (s *session) planImport(
 	if approved, err := s.approve(ctx, guard, importImpact(plan)); !approved {
 		return nil, err
 	}
-	if guard.Asked() {
+	if guard.Prompted() {
 		if now, err := snapshot.Compare(ctx, s.registry.Client); err != nil {
 			return nil, s.registry.Explain("import schemas", err)
 		} else if !reflect.DeepEqual(now, plan) {

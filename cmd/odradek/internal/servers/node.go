@@ -13,38 +13,38 @@ import (
 	"odradek/node/logging"
 )
 
-// besideNode is the console and the registry of `odradek serve`.
-type besideNode struct {
+// nodeServers is the console and the registry of `odradek serve`.
+type nodeServers struct {
 	web      *EmbeddedConsole
 	registry *EmbeddedRegistry
 }
 
-// BesideNode returns the argument of serve.Command that adds --console and --registry.
-func BesideNode(c *cli.Console) func(*pflag.FlagSet) serve.Servers {
+// NodeServers returns the argument of serve.Command that adds --console and --registry.
+func NodeServers(c *cli.Console) func(*pflag.FlagSet) serve.Servers {
 	return func(flags *pflag.FlagSet) serve.Servers {
-		return besideNode{web: EmbedConsole(c, flags), registry: EmbedRegistry(flags)}
+		return nodeServers{web: EmbedConsole(c, flags), registry: EmbedRegistry(flags)}
 	}
 }
 
-func (s besideNode) Listen(ctx context.Context) error {
+func (s nodeServers) Listen(ctx context.Context) error {
 	if err := s.web.Listen(ctx); err != nil {
 		return err
 	}
 	return s.registry.Listen()
 }
 
-func (s besideNode) Secret() string { return s.registry.Secret() }
+func (s nodeServers) Secret() string { return s.registry.Secret() }
 
 // BeforeNode also starts the registry, whose probes must respond while the node waits for its
 // cluster.
-func (s besideNode) BeforeNode(node config.Node, layers config.Layers, log *logging.Handler) error {
+func (s nodeServers) BeforeNode(node config.Node, layers config.Layers, log *logging.Handler) error {
 	if err := s.web.CheckNode(node, layers); err != nil {
 		return err
 	}
 	return s.registry.StartForNode(node, layers, slog.New(log))
 }
 
-func (s besideNode) AfterNode(ctx context.Context, addrs []string, log *logging.Handler) error {
+func (s nodeServers) AfterNode(ctx context.Context, addrs []string, log *logging.Handler) error {
 	s.registry.NodeReady(addrs)
 	if url := s.registry.URL(); url != "" {
 		s.web.UseRegistry(url, s.registry.Transport())
@@ -59,9 +59,9 @@ func (s besideNode) AfterNode(ctx context.Context, addrs []string, log *logging.
 	return nil
 }
 
-func (s besideNode) Drain() { s.registry.Close() }
+func (s nodeServers) Drain() { s.registry.Close() }
 
-func (s besideNode) Close() {
+func (s nodeServers) Close() {
 	s.web.Close()
 	s.registry.Close()
 }

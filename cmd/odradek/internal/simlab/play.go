@@ -40,7 +40,7 @@ func (p *play) run(ctx context.Context, path string) error {
 	out := bufio.NewWriter(p.console.Out)
 	options := player.Options{Seed: p.seed, Record: p.html != ""}
 	if !*p.asJSON {
-		options.Tell = func(line player.Line) {
+		options.Narrate = func(line player.Line) {
 			fmt.Fprintln(out, line)
 			_ = out.Flush() // the last Flush returns the same error
 		}

@@ -44,7 +44,7 @@ func topicFields(topic *record.TopicRecord) string {
 	}
 	for _, a := range ancestors {
 		text += fmt.Sprintf(" Ancestor:{ID:%v Ends:%v NotBackedUp:%t Damaged:%t}", kafka.TopicID(a.ID),
-			a.Ends, a.NotBackedUp, a.Damaged)
+			a.Ends, a.NotBackedUp, a.HasLoss)
 	}
 	return "{" + text + "}"
 }

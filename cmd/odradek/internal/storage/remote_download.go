@@ -88,10 +88,10 @@ func (s *bucketSession) download(t *task.Task, to tiered.Target, id kafka.TopicI
 	}
 	rows := &cli.Table{Empty: "no partitions", Columns: []string{"topic", "partition", "start",
 		"end", "size", "directory", "status", "error"}}
-	damaged := int64(0)
+	corrupt := int64(0)
 	for i, p := range plan {
 		if p.Err != nil {
-			damaged++
+			corrupt++
 			rows.Add(to.Name, int32(p.Partition), nil, nil, nil, nil, "damaged", p.Err.Error())
 			continue
 		}
@@ -110,10 +110,10 @@ func (s *bucketSession) download(t *task.Task, to tiered.Target, id kafka.TopicI
 		rows.Drop("topic")
 		rows.DropEmptyColumns()
 	}
-	if err := s.c.Print(rows, asJSON); err != nil || damaged == 0 {
+	if err := s.c.Print(rows, asJSON); err != nil || corrupt == 0 {
 		return err
 	}
 	return &cli.Error{Hint: "`odradek remote verify` shows all damage and its remedies",
 		Message: fmt.Sprintf("the download of %v lacks %s", d,
-			units.Plural(damaged, "damaged partition"))}
+			units.Plural(corrupt, "damaged partition"))}
 }

@@ -45,7 +45,7 @@ purge at, owner, owner's generation, error.`,
 
 func (s *bucketSession) list(t *task.Task, asJSON bool) error {
 	owner, unowned := s.readOwner(t)
-	if unowned != nil && !tiered.IsDamage(unowned) {
+	if unowned != nil && !tiered.IsCorruption(unowned) {
 		return unowned
 	}
 	all, err := tiered.Directories(t, s.bucket)

@@ -121,7 +121,7 @@ func (o *bucketOpener) withBucket(command *cobra.Command, use clusterUse,
 		func(t *task.Task, objects *objectstore.Client) error {
 			s.objects = objects
 			s.bucket = &remote.Bucket{Store: objects, Random: random{},
-				Beside: func(t *task.Task, work func()) {
+				OnWorker: func(t *task.Task, work func()) {
 					_ = objects.Call(t, func(context.Context) error { work(); return nil }) // never fails
 				}}
 			return body(t, s)

@@ -71,7 +71,7 @@ Piped output is tab-separated: topic, ID, partitions, bytes, deleted objects.`,
 
 func (p *purge) run(t *task.Task) error {
 	owner, err := p.checkOwner(t)
-	if err != nil && (!p.urlGiven || !tiered.IsDamage(err) || errors.Is(err, remote.ErrFormat)) {
+	if err != nil && (!p.urlGiven || !tiered.IsCorruption(err) || errors.Is(err, remote.ErrFormat)) {
 		return err
 	}
 	d, err := p.findTopic(t, p.name, p.id, neverGuess)
@@ -94,7 +94,7 @@ func (p *purge) run(t *task.Task) error {
 		approved, err = p.guard.Approve(ctx, impact)
 		return err
 	})
-	if err == nil && approved && p.guard.Asked() {
+	if err == nil && approved && p.guard.Prompted() {
 		err = p.checkUnused(t, owner, d)
 	}
 	if err != nil {

@@ -53,7 +53,7 @@ func (s *bucketSession) checkScratch(t *task.Task) ([]string, error) {
 		return nil, nil
 	}
 	owner, err := s.bucket.Owner(t)
-	if tiered.IsDamage(err) {
+	if tiered.IsCorruption(err) {
 		return nil, nil // the restore reports it
 	}
 	if err != nil || objectstore.IsFromSource(owner.Version) {

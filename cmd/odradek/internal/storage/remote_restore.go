@@ -174,7 +174,7 @@ func (r *restoration) run(t *task.Task) error {
 	approved := false
 	if plan.HasWork() {
 		impact.Objections = append(objections, plan.Objections...)
-		if failed := plan.Err(); failed != nil && r.guard.MayAsk() {
+		if failed := plan.Err(); failed != nil && r.guard.MayPrompt() {
 			fmt.Fprintf(r.c.Err, "these steps will be skipped:\n%v\n", failed)
 		}
 		if approved, err = r.approve(t, r.guard, impact); err != nil {

@@ -121,7 +121,7 @@ func (s *bucketSession) readTopic(t *task.Task, name string, id kafka.TopicID) (
 	d tiered.Directory, partitions []tiered.Partition, err error) {
 	// A lost owner object must not make the records inaccessible, if the user has chosen the store.
 	_, unowned := s.checkOwner(t)
-	if unowned != nil && (!s.urlGiven || !tiered.IsDamage(unowned)) {
+	if unowned != nil && (!s.urlGiven || !tiered.IsCorruption(unowned)) {
 		return d, nil, unowned
 	}
 	if d, err = s.findTopic(t, name, id, preferCurrent); err != nil {

@@ -121,7 +121,7 @@ func (s *scan) compare(c *cursor, others []*cursor) error {
 		case o.origin == c.origin:
 			err = s.continueEdited(c, f, o, events)
 		default:
-			r, err = s.judge(c, f, o, events)
+			r, err = s.classify(c, f, o, events)
 		}
 		if err != nil {
 			return err
@@ -160,8 +160,8 @@ func (s *scan) continueEdited(c *cursor, f *file, o *cursor, events bool) error 
 
 func (c *cursor) isPresent() bool { return c.missing == 0 && c.failure == nil }
 
-// judge compares f, the file of c, with that of o, which begins alike. events is f.hasEvents.
-func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, error) {
+// classify compares f, the file of c, with that of o, which begins alike. events is f.hasEvents.
+func (s *scan) classify(c *cursor, f *file, o *cursor, events bool) (repetition, error) {
 	likeness := c.likenessTo(o)
 	if likeness == logfile.Unrelated {
 		isOriginal := logfile.LikenessOf(o.path, c.path) != logfile.Unrelated
@@ -171,7 +171,7 @@ func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, er
 	}
 	doubt := repetition{original: o.path, doubtful: min(c.end.Position, o.end.Position)}
 	if !o.isPresent() {
-		return s.judgeSurvivor(c, o, likeness, doubt)
+		return s.classifySurvivor(c, o, likeness, doubt)
 	}
 	if o.seen.path == "" {
 		return repetition{}, errReplaced // its log has had no plan yet
@@ -203,8 +203,8 @@ func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, er
 	return repetition{}, nil
 }
 
-// judgeSurvivor judges a file that is named after one that can no longer be compared.
-func (s *scan) judgeSurvivor(c, o *cursor, likeness logfile.Likeness, doubt repetition) (
+// classifySurvivor judges a file that is named after one that can no longer be compared.
+func (s *scan) classifySurvivor(c, o *cursor, likeness logfile.Likeness, doubt repetition) (
 	repetition, error,
 ) {
 	if o.sent.Position == 0 && o.repeats.original == "" {

@@ -58,11 +58,11 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 		peers = append(peers, &route{history: h})
 	}
 	// A history keeps a renamed field, but forgets a dropped one once no column has its name.
-	var forgotten endings
+	var discarded endings
 	for _, peer := range peers {
 		for _, e := range peer.history.Endings {
 			if peer.history.Fields[e.Field].Column != e.Column {
-				forgotten = append(forgotten, e)
+				discarded = append(discarded, e)
 			}
 			if c := w.namedColumn(t, e.Field); !peer.replaced && peer.history.Relation == t.relation &&
 				(c == nil || c.number != e.Column) {
@@ -84,7 +84,7 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 			if past.Dropped {
 				dropped = append(dropped, field)
 			} else if c := t.numbered(past.Column); c != nil && peer.history.Relation == t.relation &&
-				c.name != field && c.name != fold(field) && !forgotten.has(field, past.Column) {
+				c.name != field && c.name != fold(field) && !discarded.has(field, past.Column) {
 				m.renamed[field] = c.name
 			}
 		}

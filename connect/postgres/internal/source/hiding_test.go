@@ -224,7 +224,7 @@ func TestTypeThatCannotBeTruncatedStopsTheTable(t *testing.T) {
 	h.contains(h.faults(), "neither text nor bytes")
 }
 
-func TestCatalogTellsAnotherTableFromATypoOrRename(t *testing.T) {
+func TestCatalogDistinguishesAnotherTableFromATypoOrRename(t *testing.T) {
 	h := started(t, createUsers+createItems+createCards)
 	neverHad := func(table, field string) bool {
 		return pipeline.Catalog(h.source).NeverHad("db."+table, field)

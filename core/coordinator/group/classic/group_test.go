@@ -35,7 +35,7 @@ func TestPendingMemberLimit(t *testing.T) {
 			g.Expired(s, due)
 		}
 		g.Join(s, q)
-		return kafka.ErrorCode(s.Decision.Answers[0].Response.(*kmsg.JoinGroupResponse).ErrorCode)
+		return kafka.ErrorCode(s.Decision.Responses[0].Response.(*kmsg.JoinGroupResponse).ErrorCode)
 	}
 	for range pendingMembersMax {
 		if code := join(0); code != kafka.ErrMemberIDRequired {

@@ -52,7 +52,7 @@ func (s *Step) respondJoin(w waiter, response kmsg.JoinGroupResponse) {
 	if w.version >= 7 && response.Protocol != nil && *response.Protocol == "" {
 		response.Protocol = nil
 	}
-	s.Decision.Answer(w.ticket, &response)
+	s.Decision.Respond(w.ticket, &response)
 }
 
 // failJoin responds to a JoinGroup with an error.
@@ -65,7 +65,7 @@ func (s *Step) failJoin(w waiter, memberID string, code kafka.ErrorCode) {
 // respondSync responds to a SyncGroup.
 func (s *Step) respondSync(w waiter, response kmsg.SyncGroupResponse) {
 	response.Version = w.version
-	s.Decision.Answer(w.ticket, &response)
+	s.Decision.Respond(w.ticket, &response)
 }
 
 // failSync responds to a SyncGroup with an error.

@@ -46,7 +46,7 @@ func (g *Group) Join(c *Call, t coordinator.Ticket, q *kmsg.JoinGroupRequest) (c
 		d = s.decision()
 		d.Volatile = true
 	}
-	d.Answer(t, response)
+	d.Respond(t, response)
 	return d, s.downgrade
 }
 

@@ -34,7 +34,7 @@ func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) co
 	}
 	response.ErrorCode = int16(code)
 	var d coordinator.Decision
-	d.Answer(t, response)
+	d.Respond(t, response)
 	return d
 }
 
@@ -66,7 +66,7 @@ func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	response := q.ResponseKind().(*kmsg.HeartbeatResponse)
 	response.ErrorCode = int16(code)
 	var d coordinator.Decision
-	d.Answer(t, response)
+	d.Respond(t, response)
 	return d
 }
 

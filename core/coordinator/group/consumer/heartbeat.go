@@ -44,15 +44,15 @@ func (g *Group) Heartbeat(c *Call, t coordinator.Ticket,
 	s := &step{Call: c, g: g}
 	response, f := s.heartbeat(q)
 	if f != nil {
-		return RefuseHeartbeat(t, q, f.code, f.message), nil
+		return RejectHeartbeat(t, q, f.code, f.message), nil
 	}
 	d := s.decision()
-	d.Answer(t, response)
+	d.Respond(t, response)
 	return d, s.downgrade
 }
 
-// RefuseHeartbeat responds to a ConsumerGroupHeartbeat with an error.
-func RefuseHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest,
+// RejectHeartbeat responds to a ConsumerGroupHeartbeat with an error.
+func RejectHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest,
 	code kafka.ErrorCode, message string) coordinator.Decision {
 	response := q.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
 	response.ErrorCode = int16(code)
@@ -60,7 +60,7 @@ func RefuseHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest
 		response.ErrorMessage = &message
 	}
 	var d coordinator.Decision
-	d.Answer(t, response)
+	d.Respond(t, response)
 	return d
 }
 
@@ -69,7 +69,7 @@ func RefuseHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest
 func ValidateHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest,
 	s *Settings) (rejected bool, d coordinator.Decision) {
 	if f := validate(q, s); f != nil {
-		return true, RefuseHeartbeat(t, q, f.code, f.message)
+		return true, RejectHeartbeat(t, q, f.code, f.message)
 	}
 	return false, d
 }

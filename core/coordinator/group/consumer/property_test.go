@@ -102,7 +102,7 @@ func (w *world) beat(c *client, lost bool) {
 		c.full = true
 		return
 	}
-	c.onResponse(d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse))
+	c.onResponse(d.Responses[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse))
 }
 
 // holders returns each partition's owners according to the log, including pending revocations.

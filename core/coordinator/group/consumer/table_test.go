@@ -57,7 +57,7 @@ func (w *world) join(id string, names ...string) *kmsg.ConsumerGroupHeartbeatRes
 	c := &client{id: id, names: names}
 	c.join()
 	d := w.send(c.request())
-	return d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	return d.Responses[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 }
 
 // If a step's records are not written, the next step produces them again.
@@ -95,7 +95,7 @@ func TestUnknownStateIsFenced(t *testing.T) {
 	q := (&client{id: "m", epoch: 2,
 		owned: map[topicPartition]bool{{w.topics.ids["a"], 0}: true}}).request()
 	beat := func() *kmsg.ConsumerGroupHeartbeatResponse {
-		return w.send(q).Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
+		return w.send(q).Responses[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	}
 	if got := kafka.ErrorCode(beat().ErrorCode); got != kafka.ErrFencedMemberEpoch {
 		t.Fatal(got)
@@ -231,7 +231,7 @@ func TestRegexLength(t *testing.T) {
 	for size, want := range map[int]kafka.ErrorCode{4096: kafka.None,
 		4097: kafka.ErrInvalidRegularExpression, 100_000: kafka.ErrInvalidRegularExpression} {
 		q := (&client{id: "m", full: true, regex: strings.Repeat("a", size)}).request()
-		r := w.send(q).Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
+		r := w.send(q).Responses[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if kafka.ErrorCode(r.ErrorCode) != want || r.ErrorMessage != nil && len(*r.ErrorMessage) > 400 {
 			t.Errorf("%d bytes: %+v", size, r)
 		}
@@ -273,7 +273,7 @@ func TestRebalanceLogsItsCause(t *testing.T) {
 		c.names = []string{fmt.Sprint("topic", i)}
 		d, _ := w.group.Heartbeat(call, 0, c.request())
 		w.apply(d)
-		c.epoch = d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse).MemberEpoch
+		c.epoch = d.Responses[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse).MemberEpoch
 		if cause != want {
 			t.Errorf("the cause is %v, want %s", cause, want)
 		}

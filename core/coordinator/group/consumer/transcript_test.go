@@ -174,7 +174,7 @@ func (w *world) send(q *kmsg.ConsumerGroupHeartbeatRequest) coordinator.Decision
 
 // formatDecision formats a decision's responses and records.
 func (w *world) formatDecision(d coordinator.Decision) (lines []string) {
-	for _, a := range d.Answers {
+	for _, a := range d.Responses {
 		r := a.Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if r.ErrorCode != 0 {
 			line := "-> " + kafka.ErrorCode(r.ErrorCode).String()

@@ -56,7 +56,7 @@ func (s *Store) NextAdoption() kafka.Instant {
 // recreated topic then cannot inherit them even if the coordinator misses the deletion. An offset
 // whose topic does not exist is deleted once it is orphanAgeMs old.
 func (s *Store) Adopt(topics Topics, m coordinator.Moment, orphanAgeMs kafka.Timestamp,
-	room *coordinator.Room, d *coordinator.Decision) {
+	capacity *coordinator.Capacity, d *coordinator.Decision) {
 	a := &s.adoption
 	var first groupKey
 	if a.resume != nil {
@@ -68,7 +68,7 @@ func (s *Store) Adopt(topics Topics, m coordinator.Moment, orphanAgeMs kafka.Tim
 	}
 	seen := 0
 	for at := range a.keys.From(first) {
-		if room.Full() || seen == adoptionSeenMax {
+		if capacity.Full() || seen == adoptionSeenMax {
 			a.resume = new(at)
 			return
 		}

@@ -145,14 +145,14 @@ func (c *Commit) classify(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, c
 	}
 }
 
-// Refuse returns a response that fails every existing partition with code.
-func (c *Commit) Refuse(code kafka.ErrorCode) *kmsg.OffsetCommitResponse {
+// Reject returns a response that fails every existing partition with code.
+func (c *Commit) Reject(code kafka.ErrorCode) *kmsg.OffsetCommitResponse {
 	return c.buildResponse(
 		func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode { return code })
 }
 
 // Write adds the commit's records to d and returns the response. Call exactly one of Write and
-// Refuse on a Commit.
+// Reject on a Commit.
 func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 	d *coordinator.Decision) *kmsg.OffsetCommitResponse {
 	expires := kafka.NoTimestamp

@@ -36,14 +36,14 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 // subscribed topics and offsets with a pending transactional commit. It returns the number of
 // offsets scanned, and whether the group will have no offsets left.
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
-	settings Settings, wall kafka.Timestamp, room *coordinator.Room,
+	settings Settings, wall kafka.Timestamp, capacity *coordinator.Capacity,
 	d *coordinator.Decision) (seen int, all bool) {
-	return s.ExpireAt(group, from, subscribed, settings, coordinator.Moment{Wall: wall}, room, d)
+	return s.ExpireAt(group, from, subscribed, settings, coordinator.Moment{Wall: wall}, capacity, d)
 }
 
 // ExpireAt is Expire for a clock that may have jumped.
 func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string) bool,
-	settings Settings, m coordinator.Moment, room *coordinator.Room,
+	settings Settings, m coordinator.Moment, capacity *coordinator.Capacity,
 	d *coordinator.Decision) (seen int, all bool) {
 	all = !s.open.groups.Has(group)
 	topic, isSubscribed := "", false
@@ -56,7 +56,7 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 			all = false
 			continue
 		}
-		if room.Full() {
+		if capacity.Full() {
 			d.More = true
 			return seen, false
 		}
@@ -70,7 +70,7 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 // tombstone also discards pending offsets, so an old offset stays if such a new one is pending.
 // OffsetFetch hides it until a commit replaces it or CleanUp deletes it. For an offset without a
 // topic ID, see DeletionWaits.
-func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
+func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, capacity *coordinator.Capacity,
 	d *coordinator.Decision) {
 	stays := func(key Key) bool { return s.open.hasTopicID(groupKey{group, key}, currentID) }
 	for key, value := range s.topic(group, topic) {
@@ -80,7 +80,7 @@ func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room 
 		if stays(key) {
 			continue
 		}
-		if room.Full() {
+		if capacity.Full() {
 			d.More = true
 			return
 		}
@@ -90,7 +90,7 @@ func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room 
 		if stays(key) {
 			continue
 		}
-		if room.Full() {
+		if capacity.Full() {
 			d.More = true
 			return
 		}

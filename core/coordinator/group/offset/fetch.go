@@ -48,9 +48,9 @@ func FetchResponse(version int16,
 	return response
 }
 
-// RefuseFetch returns one group's error result. Before version 2 the response has no top-level
+// RejectFetch returns one group's error result. Before version 2 the response has no top-level
 // error code, so each requested partition carries the error.
-func RefuseFetch(version int16, q *kmsg.OffsetFetchRequestGroup,
+func RejectFetch(version int16, q *kmsg.OffsetFetchRequestGroup,
 	code kafka.ErrorCode) kmsg.OffsetFetchResponseGroup {
 	response := kmsg.NewOffsetFetchResponseGroup()
 	response.Group, response.ErrorCode = q.Group, int16(code)

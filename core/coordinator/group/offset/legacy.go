@@ -27,13 +27,13 @@ func (s *Store) trackLegacy(r *record.OffsetCommit) {
 
 // DeleteLegacy completes the deletions of Kafka and release 0.4, which write no tombstone with the
 // old key type, until the batch is full.
-func (s *Store) DeleteLegacy(room *coordinator.Room, d *coordinator.Decision) {
+func (s *Store) DeleteLegacy(capacity *coordinator.Capacity, d *coordinator.Decision) {
 	for at := range s.legacy.Entries() {
 		s.Pace.Work(1)
 		if s.Get(at.group, at.key) != nil || s.Unstable(at.group, at.key) {
 			continue
 		}
-		if room.Full() {
+		if capacity.Full() {
 			d.More = true
 			return
 		}

@@ -135,17 +135,17 @@ func (s *Store) WriteTombstone(group string, key Key, d *coordinator.Decision) {
 	d.Write(&record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition})
 }
 
-// Forget writes tombstones for a group's offsets until the batch is full. It reports whether it
+// DeleteGroup writes tombstones for a group's offsets until the batch is full. It reports whether it
 // covered all of them.
-func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Decision) (all bool) {
+func (s *Store) DeleteGroup(group string, capacity *coordinator.Capacity, d *coordinator.Decision) (all bool) {
 	for key := range s.Of(group) {
-		if room.Full() {
+		if capacity.Full() {
 			return false
 		}
 		s.WriteTombstone(group, key, d)
 	}
 	for key := range s.pendingOnly(group, "") {
-		if room.Full() {
+		if capacity.Full() {
 			return false
 		}
 		s.WriteTombstone(group, key, d)

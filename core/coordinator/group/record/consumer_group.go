@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ConsumerGroupMetadata stores the epoch of a consumer group (KIP-848).
@@ -32,17 +32,17 @@ func (r *ConsumerGroupMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ConsumerGroupMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ConsumerGroupMetadata) newValue() valued {
 	r.Value = &ConsumerGroupMetadataValue{}
 	return r.Value
 }
 
-func (v *ConsumerGroupMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.Epoch)
-	c.Tags(schema.Tag(0, v.MetadataHash != 0, &v.MetadataHash, schema.Int64))
+	fields.Int32(c, &v.Epoch)
+	c.Tags(fields.Tag(0, v.MetadataHash != 0, &v.MetadataHash, fields.Int64))
 }
 
 // ConsumerGroupPartitionMetadata stores a group's topic metadata, as Kafka did up to 4.0.
@@ -84,21 +84,21 @@ func (r *ConsumerGroupPartitionMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupPartitionMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ConsumerGroupPartitionMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ConsumerGroupPartitionMetadata) newValue() valued {
 	r.Value = &ConsumerGroupPartitionMetadataValue{}
 	return r.Value
 }
 
-func (v *ConsumerGroupPartitionMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupPartitionMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Array(c, &v.Topics, 16, func(c *schema.Coder, t *TopicMetadata) {
-		schema.UUID(c, &t.TopicID)
+	fields.Array(c, &v.Topics, 16, func(c *fields.Coder, t *TopicMetadata) {
+		fields.UUID(c, &t.TopicID)
 		c.Text(&t.TopicName)
-		schema.Int32(c, &t.NumPartitions)
-		schema.Array(c, &t.PartitionMetadata, 4, func(c *schema.Coder, p *PartitionMetadata) {
-			schema.Int32(c, &p.Partition)
+		fields.Int32(c, &t.NumPartitions)
+		fields.Array(c, &t.PartitionMetadata, 4, func(c *fields.Coder, p *PartitionMetadata) {
+			fields.Int32(c, &p.Partition)
 			c.Texts(&p.Racks)
 			c.Tags()
 		})
@@ -134,17 +134,17 @@ func (r *ConsumerGroupTargetAssignmentMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupTargetAssignmentMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ConsumerGroupTargetAssignmentMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ConsumerGroupTargetAssignmentMetadata) newValue() valued {
 	r.Value = &ConsumerGroupTargetAssignmentMetadataValue{}
 	return r.Value
 }
 
-func (v *ConsumerGroupTargetAssignmentMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupTargetAssignmentMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.AssignmentEpoch)
-	c.Tags(schema.Tag(0, v.AssignmentTimestamp != 0, &v.AssignmentTimestamp, schema.Int64))
+	fields.Int32(c, &v.AssignmentEpoch)
+	c.Tags(fields.Tag(0, v.AssignmentTimestamp != 0, &v.AssignmentTimestamp, fields.Int64))
 }
 
 // ConsumerGroupRegularExpression stores the topics that matched a subscription's regular expression
@@ -176,7 +176,7 @@ func (r *ConsumerGroupRegularExpression) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupRegularExpression) keyFields(c *schema.Coder) {
+func (r *ConsumerGroupRegularExpression) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.RegularExpression)
 }
@@ -186,10 +186,10 @@ func (r *ConsumerGroupRegularExpression) newValue() valued {
 	return r.Value
 }
 
-func (v *ConsumerGroupRegularExpressionValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupRegularExpressionValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
 	c.Texts(&v.Topics)
-	schema.Int64(c, &v.Version)
-	schema.Int64(c, &v.Timestamp)
+	fields.Int64(c, &v.Version)
+	fields.Int64(c, &v.Timestamp)
 	c.Tags()
 }

@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ConsumerGroupMemberMetadata stores a member of a consumer group (KIP-848).
@@ -54,7 +54,7 @@ func (r *ConsumerGroupMemberMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupMemberMetadata) keyFields(c *schema.Coder) {
+func (r *ConsumerGroupMemberMetadata) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -64,7 +64,7 @@ func (r *ConsumerGroupMemberMetadata) newValue() valued {
 	return r.Value
 }
 
-func (v *ConsumerGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupMemberMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
 	c.NullableText(&v.InstanceID)
 	c.NullableText(&v.RackID)
@@ -72,19 +72,19 @@ func (v *ConsumerGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.Text(&v.ClientHost)
 	c.Texts(&v.SubscribedTopicNames)
 	c.NullableText(&v.SubscribedTopicRegex)
-	schema.Int32(c, &v.RebalanceTimeoutMs)
+	fields.Int32(c, &v.RebalanceTimeoutMs)
 	c.NullableText(&v.ServerAssignor)
 	// Always write the tag, even for null, as Kafka does. If the tag were missing, Kafka would take
 	// the member for a classic one: its generated code ignores the schema's "null" default and reads
 	// an empty structure. Records from before Kafka 3.8 do lack the tag, and this package reads their
 	// members as non-classic.
-	c.Tags(schema.Tag(0, true, &v.ClassicMemberMetadata, classicOrNull))
+	c.Tags(fields.Tag(0, true, &v.ClassicMemberMetadata, classicOrNull))
 }
 
-func classicOrNull(c *schema.Coder, member **ClassicMemberMetadata) {
-	schema.NullableStruct(c, member, func(c *schema.Coder, m *ClassicMemberMetadata) {
-		schema.Int32(c, &m.SessionTimeoutMs)
-		schema.Array(c, &m.SupportedProtocols, 3, func(c *schema.Coder, p *ClassicProtocol) {
+func classicOrNull(c *fields.Coder, member **ClassicMemberMetadata) {
+	fields.NullableStruct(c, member, func(c *fields.Coder, m *ClassicMemberMetadata) {
+		fields.Int32(c, &m.SessionTimeoutMs)
+		fields.Array(c, &m.SupportedProtocols, 3, func(c *fields.Coder, p *ClassicProtocol) {
 			c.Text(&p.Name)
 			c.Blob(&p.Metadata)
 			c.Tags()
@@ -124,7 +124,7 @@ func (r *ConsumerGroupTargetAssignmentMember) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupTargetAssignmentMember) keyFields(c *schema.Coder) {
+func (r *ConsumerGroupTargetAssignmentMember) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -134,11 +134,11 @@ func (r *ConsumerGroupTargetAssignmentMember) newValue() valued {
 	return r.Value
 }
 
-func (v *ConsumerGroupTargetAssignmentMemberValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupTargetAssignmentMemberValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Array(c, &v.TopicPartitions, 18, func(c *schema.Coder, t *TopicPartitions) {
-		schema.UUID(c, &t.TopicID)
-		schema.Array(c, &t.Partitions, 4, schema.Int32)
+	fields.Array(c, &v.TopicPartitions, 18, func(c *fields.Coder, t *TopicPartitions) {
+		fields.UUID(c, &t.TopicID)
+		fields.Array(c, &t.Partitions, 4, fields.Int32)
 		c.Tags()
 	})
 	c.Tags()
@@ -185,7 +185,7 @@ func (r *ConsumerGroupCurrentMemberAssignment) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ConsumerGroupCurrentMemberAssignment) keyFields(c *schema.Coder) {
+func (r *ConsumerGroupCurrentMemberAssignment) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -195,24 +195,24 @@ func (r *ConsumerGroupCurrentMemberAssignment) newValue() valued {
 	return r.Value
 }
 
-func (v *ConsumerGroupCurrentMemberAssignmentValue) fields(c *schema.Coder, _ int16) {
+func (v *ConsumerGroupCurrentMemberAssignmentValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.MemberEpoch)
-	schema.Int32(c, &v.PreviousMemberEpoch)
-	schema.Int8(c, &v.State)
+	fields.Int32(c, &v.MemberEpoch)
+	fields.Int32(c, &v.PreviousMemberEpoch)
+	fields.Int8(c, &v.State)
 	assigned(c, &v.AssignedPartitions)
 	assigned(c, &v.PartitionsPendingRevocation)
 	c.Tags()
 }
 
-func assigned(c *schema.Coder, partitions *[]AssignedPartitions) {
-	schema.Array(c, partitions, 18, func(c *schema.Coder, t *AssignedPartitions) {
-		schema.UUID(c, &t.TopicID)
-		schema.Array(c, &t.Partitions, 4, schema.Int32)
-		c.Tags(schema.Tag(0, t.AssignmentEpochs != nil, &t.AssignmentEpochs, epochsOrNull))
+func assigned(c *fields.Coder, partitions *[]AssignedPartitions) {
+	fields.Array(c, partitions, 18, func(c *fields.Coder, t *AssignedPartitions) {
+		fields.UUID(c, &t.TopicID)
+		fields.Array(c, &t.Partitions, 4, fields.Int32)
+		c.Tags(fields.Tag(0, t.AssignmentEpochs != nil, &t.AssignmentEpochs, epochsOrNull))
 	})
 }
 
-func epochsOrNull(c *schema.Coder, epochs *[]kafka.MemberEpoch) {
-	schema.NullableArray(c, epochs, 4, schema.Int32)
+func epochsOrNull(c *fields.Coder, epochs *[]kafka.MemberEpoch) {
+	fields.NullableArray(c, epochs, 4, fields.Int32)
 }

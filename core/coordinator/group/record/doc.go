@@ -10,7 +10,7 @@
 //	       | kind | field  |  ...   |            | version | field  |  ...   |
 //	       +------+--------+--------+            +---------+--------+--------+
 //
-// Package schema reads and writes the fields. Keys never use the compact encoding. Offset
+// Package fields reads and writes the fields. Keys never use the compact encoding. Offset
 // commit and classic group values use it from version 4, and KIP-848 values always do.
 //
 // Invariants: every record that Parse accepts survives a round trip. Parse never panics, and

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // GroupMetadata stores a classic group and its members. It is written when the leader sends an
@@ -72,28 +72,28 @@ func (r *GroupMetadata) ValueBytesMin() (bytes int) {
 	return bytes
 }
 
-func (r *GroupMetadata) keyFields(c *schema.Coder) { c.Text(&r.Group) }
+func (r *GroupMetadata) keyFields(c *fields.Coder) { c.Text(&r.Group) }
 
 func (r *GroupMetadata) newValue() valued {
 	r.Value = &GroupMetadataValue{CurrentStateTimestamp: kafka.NoTimestamp}
 	return r.Value
 }
 
-func (v *GroupMetadataValue) fields(c *schema.Coder, version int16) {
+func (v *GroupMetadataValue) fields(c *fields.Coder, version int16) {
 	c.Compact = version >= 4
 	c.Text(&v.ProtocolType)
-	schema.Int32(c, &v.Generation)
+	fields.Int32(c, &v.Generation)
 	c.NullableText(&v.Protocol)
 	c.NullableText(&v.Leader)
 	if version >= 2 {
-		schema.Int64(c, &v.CurrentStateTimestamp)
+		fields.Int64(c, &v.CurrentStateTimestamp)
 	}
 	// A member takes at least 9 bytes: five lengths and the session timeout.
-	schema.Array(c, &v.Members, 9, func(c *schema.Coder, m *GroupMember) { m.fields(c, version) })
+	fields.Array(c, &v.Members, 9, func(c *fields.Coder, m *GroupMember) { m.fields(c, version) })
 	c.Tags()
 }
 
-func (m *GroupMember) fields(c *schema.Coder, version int16) {
+func (m *GroupMember) fields(c *fields.Coder, version int16) {
 	c.Text(&m.MemberID)
 	if version >= 3 {
 		c.NullableText(&m.GroupInstanceID)
@@ -101,9 +101,9 @@ func (m *GroupMember) fields(c *schema.Coder, version int16) {
 	c.Text(&m.ClientID)
 	c.Text(&m.ClientHost)
 	if version >= 1 {
-		schema.Int32(c, &m.RebalanceTimeout)
+		fields.Int32(c, &m.RebalanceTimeout)
 	}
-	schema.Int32(c, &m.SessionTimeout)
+	fields.Int32(c, &m.SessionTimeout)
 	if version == 0 && !c.Writing() {
 		m.RebalanceTimeout = m.SessionTimeout
 	}

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // OffsetCommit stores a group's committed offset for a partition.
@@ -44,7 +44,7 @@ func (r *OffsetCommit) AppendKey(dst []byte) []byte {
 	if r.Legacy {
 		k = kindLegacyOffsetCommit
 	}
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(k)))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, uint16(k)))
 	r.keyFields(&c)
 	return c.Bytes()
 }
@@ -79,10 +79,10 @@ func (v *OffsetCommitValue) readTopicID(trailing []byte) {
 	}
 }
 
-func (r *OffsetCommit) keyFields(c *schema.Coder) {
+func (r *OffsetCommit) keyFields(c *fields.Coder) {
 	c.Text(&r.Group)
 	c.Text(&r.Topic)
-	schema.Int32(c, &r.Partition)
+	fields.Int32(c, &r.Partition)
 }
 
 func (r *OffsetCommit) newValue() valued {
@@ -90,16 +90,16 @@ func (r *OffsetCommit) newValue() valued {
 	return r.Value
 }
 
-func (v *OffsetCommitValue) fields(c *schema.Coder, version int16) {
+func (v *OffsetCommitValue) fields(c *fields.Coder, version int16) {
 	c.Compact = version >= 4
-	schema.Int64(c, &v.Offset)
+	fields.Int64(c, &v.Offset)
 	if version >= 3 {
-		schema.Int32(c, &v.LeaderEpoch)
+		fields.Int32(c, &v.LeaderEpoch)
 	}
 	c.Text(&v.Metadata)
-	schema.Int64(c, &v.CommitTimestamp)
+	fields.Int64(c, &v.CommitTimestamp)
 	if version == 1 {
-		schema.Int64(c, &v.ExpireTimestamp)
+		fields.Int64(c, &v.ExpireTimestamp)
 	}
-	c.Tags(schema.Tag(0, !v.TopicID.IsZero(), &v.TopicID, schema.UUID))
+	c.Tags(fields.Tag(0, !v.TopicID.IsZero(), &v.TopicID, fields.UUID))
 }

@@ -3,7 +3,7 @@ package record
 import (
 	"bytes"
 
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // OtherGroup is the group epoch record of a share or streams group, with only the group ID decoded.
@@ -31,9 +31,9 @@ func (r *OtherGroup) AppendValue(dst []byte) []byte {
 
 // ParseOther reads an OtherGroup. It returns nil for any other record type.
 func ParseOther(key, value []byte) *OtherGroup {
-	c := schema.Reader(key)
+	c := fields.Reader(key)
 	var k kind
-	schema.Int16(&c, &k)
+	fields.Int16(&c, &k)
 	r := &OtherGroup{key: bytes.Clone(key), value: bytes.Clone(value)}
 	c.Text(&r.Group)
 	switch {

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/wire"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ErrUnknown is returned for a record whose key type this broker does not know. The record stays
@@ -31,14 +31,14 @@ type Record = coordinator.Record
 // writing.
 type keyed interface {
 	Record
-	keyFields(c *schema.Coder)
+	keyFields(c *fields.Coder)
 	// newValue gives the record an empty value and returns it.
 	newValue() valued
 }
 
 // valued is implemented by every record value.
 type valued interface {
-	fields(c *schema.Coder, version int16)
+	fields(c *fields.Coder, version int16)
 }
 
 // kind is the type of a record: the first two bytes of its key.
@@ -90,9 +90,9 @@ func newRecord(k kind) (record keyed, versionMax int16) {
 // Errors wrap ErrUnknown, after which replay can continue, or ErrMalformed. As in Kafka, unknown
 // trailing bytes are ignored.
 func Parse(key, value []byte) (Record, error) {
-	c := schema.Reader(key)
+	c := fields.Reader(key)
 	var k kind
-	schema.Int16(&c, &k)
+	fields.Int16(&c, &k)
 	if c.Err() != nil {
 		return nil, fmt.Errorf("%w: key has no record type: %w", ErrMalformed, c.Err())
 	}
@@ -107,9 +107,9 @@ func Parse(key, value []byte) (Record, error) {
 	if value == nil {
 		return record, nil
 	}
-	c = schema.Reader(value)
+	c = fields.Reader(value)
 	var version int16
-	schema.Int16(&c, &version)
+	fields.Int16(&c, &version)
 	if c.Err() != nil || version < 0 || version > versionMax {
 		return nil, fmt.Errorf("%w: value of type %d has version %d, want 0 to %d",
 			ErrMalformed, k, version, versionMax)
@@ -126,14 +126,14 @@ func Parse(key, value []byte) (Record, error) {
 
 // appendKey appends a record's key. Keys never use the compact encoding.
 func appendKey(dst []byte, k kind, record keyed) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(k)))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, uint16(k)))
 	record.keyFields(&c)
 	return c.Bytes()
 }
 
 // appendValue appends a value in the given version.
 func appendValue(dst []byte, version int16, value valued) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(version)))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, uint16(version)))
 	value.fields(&c, version)
 	return c.Bytes()
 }

@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ShareRecord is a record of a share group (KIP-932).
@@ -69,17 +69,17 @@ func (r *ShareGroupMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ShareGroupMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ShareGroupMetadata) newValue() valued {
 	r.Value = &ShareGroupMetadataValue{}
 	return r.Value
 }
 
-func (v *ShareGroupMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ShareGroupMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.Epoch)
-	schema.Int64(c, &v.MetadataHash)
+	fields.Int32(c, &v.Epoch)
+	fields.Int64(c, &v.MetadataHash)
 	c.Tags()
 }
 
@@ -108,7 +108,7 @@ func (r *ShareGroupTargetAssignmentMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupTargetAssignmentMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ShareGroupTargetAssignmentMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ShareGroupTargetAssignmentMetadata) newValue() valued {
 	r.Value = &ShareGroupTargetAssignmentMetadataValue{}
@@ -147,19 +147,19 @@ func (r *ShareGroupStatePartitionMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupStatePartitionMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *ShareGroupStatePartitionMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *ShareGroupStatePartitionMetadata) newValue() valued {
 	r.Value = &ShareGroupStatePartitionMetadataValue{}
 	return r.Value
 }
 
-func (v *ShareGroupStatePartitionMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ShareGroupStatePartitionMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Array(c, &v.InitializingTopics, 19, shareTopic)
-	schema.Array(c, &v.InitializedTopics, 19, shareTopic)
-	schema.Array(c, &v.DeletingTopics, 18, func(c *schema.Coder, t *ShareTopic) {
-		schema.UUID(c, &t.TopicID)
+	fields.Array(c, &v.InitializingTopics, 19, shareTopic)
+	fields.Array(c, &v.InitializedTopics, 19, shareTopic)
+	fields.Array(c, &v.DeletingTopics, 18, func(c *fields.Coder, t *ShareTopic) {
+		fields.UUID(c, &t.TopicID)
 		c.Text(&t.TopicName)
 		c.Tags()
 	})
@@ -173,9 +173,9 @@ type ShareTopic struct {
 	Partitions []kafka.Partition
 }
 
-func shareTopic(c *schema.Coder, t *ShareTopic) {
-	schema.UUID(c, &t.TopicID)
+func shareTopic(c *fields.Coder, t *ShareTopic) {
+	fields.UUID(c, &t.TopicID)
 	c.Text(&t.TopicName)
-	schema.Array(c, &t.Partitions, 4, schema.Int32)
+	fields.Array(c, &t.Partitions, 4, fields.Int32)
 	c.Tags()
 }

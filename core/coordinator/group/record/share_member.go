@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ShareGroupMemberMetadata stores a member of a share group.
@@ -36,7 +36,7 @@ func (r *ShareGroupMemberMetadata) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupMemberMetadata) keyFields(c *schema.Coder) {
+func (r *ShareGroupMemberMetadata) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -46,7 +46,7 @@ func (r *ShareGroupMemberMetadata) newValue() valued {
 	return r.Value
 }
 
-func (v *ShareGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *ShareGroupMemberMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
 	c.NullableText(&v.RackID)
 	c.Text(&v.ClientID)
@@ -81,7 +81,7 @@ func (r *ShareGroupTargetAssignmentMember) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupTargetAssignmentMember) keyFields(c *schema.Coder) {
+func (r *ShareGroupTargetAssignmentMember) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -125,7 +125,7 @@ func (r *ShareGroupCurrentMemberAssignment) AppendValue(dst []byte) []byte {
 	return appendValue(dst, 0, r.Value)
 }
 
-func (r *ShareGroupCurrentMemberAssignment) keyFields(c *schema.Coder) {
+func (r *ShareGroupCurrentMemberAssignment) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -135,14 +135,14 @@ func (r *ShareGroupCurrentMemberAssignment) newValue() valued {
 	return r.Value
 }
 
-func (v *ShareGroupCurrentMemberAssignmentValue) fields(c *schema.Coder, _ int16) {
+func (v *ShareGroupCurrentMemberAssignmentValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.MemberEpoch)
-	schema.Int32(c, &v.PreviousMemberEpoch)
-	schema.Int8(c, &v.State)
-	schema.Array(c, &v.AssignedPartitions, 18, func(c *schema.Coder, t *TopicPartitions) {
-		schema.UUID(c, &t.TopicID)
-		schema.Array(c, &t.Partitions, 4, schema.Int32)
+	fields.Int32(c, &v.MemberEpoch)
+	fields.Int32(c, &v.PreviousMemberEpoch)
+	fields.Int8(c, &v.State)
+	fields.Array(c, &v.AssignedPartitions, 18, func(c *fields.Coder, t *TopicPartitions) {
+		fields.UUID(c, &t.TopicID)
+		fields.Array(c, &t.Partitions, 4, fields.Int32)
 		c.Tags()
 	})
 	c.Tags()

@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // Streams is a record of a streams group (KIP-1071).
@@ -79,37 +79,37 @@ func (r *StreamsGroupMetadata) StreamsGroup() (id string, tombstone bool) {
 	return r.GroupID, r.Value == nil
 }
 
-func (r *StreamsGroupMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *StreamsGroupMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *StreamsGroupMetadata) newValue() valued {
 	r.Value = &StreamsGroupMetadataValue{ValidatedTopologyEpoch: -1}
 	return r.Value
 }
 
-func (v *StreamsGroupMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *StreamsGroupMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.Epoch)
-	schema.Int64(c, &v.MetadataHash)
-	c.Tags(schema.Tag(0, v.ValidatedTopologyEpoch != -1, &v.ValidatedTopologyEpoch, schema.Int32),
-		schema.Tag(1, v.LastAssignmentConfigs != nil, &v.LastAssignmentConfigs,
-			func(c *schema.Coder, pairs *[]KeyValue) { schema.NullableArray(c, pairs, 3, keyValue) }),
+	fields.Int32(c, &v.Epoch)
+	fields.Int64(c, &v.MetadataHash)
+	c.Tags(fields.Tag(0, v.ValidatedTopologyEpoch != -1, &v.ValidatedTopologyEpoch, fields.Int32),
+		fields.Tag(1, v.LastAssignmentConfigs != nil, &v.LastAssignmentConfigs,
+			func(c *fields.Coder, pairs *[]KeyValue) { fields.NullableArray(c, pairs, 3, keyValue) }),
 		optionalInt32(2, &v.StoredDescriptionTopologyEpoch),
 		optionalInt32(3, &v.FailedDescriptionTopologyEpoch))
 }
 
-func optionalInt32(tag int, value **int32) schema.Tagged {
-	return schema.Tag(tag, *value != nil, value, func(c *schema.Coder, value **int32) {
+func optionalInt32(tag int, value **int32) fields.Tagged {
+	return fields.Tag(tag, *value != nil, value, func(c *fields.Coder, value **int32) {
 		if *value == nil {
 			*value = new(int32)
 		}
-		schema.Int32(c, *value)
+		fields.Int32(c, *value)
 	})
 }
 
 // KeyValue is an assignment setting or a client tag.
 type KeyValue struct{ Key, Value string }
 
-func keyValue(c *schema.Coder, pair *KeyValue) {
+func keyValue(c *fields.Coder, pair *KeyValue) {
 	c.Text(&pair.Key)
 	c.Text(&pair.Value)
 	c.Tags()
@@ -146,15 +146,15 @@ func (r *StreamsGroupTargetAssignmentMetadata) StreamsGroup() (id string, tombst
 	return r.GroupID, r.Value == nil
 }
 
-func (r *StreamsGroupTargetAssignmentMetadata) keyFields(c *schema.Coder) { c.Text(&r.GroupID) }
+func (r *StreamsGroupTargetAssignmentMetadata) keyFields(c *fields.Coder) { c.Text(&r.GroupID) }
 
 func (r *StreamsGroupTargetAssignmentMetadata) newValue() valued {
 	r.Value = &StreamsGroupTargetAssignmentMetadataValue{}
 	return r.Value
 }
 
-func (v *StreamsGroupTargetAssignmentMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *StreamsGroupTargetAssignmentMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.AssignmentEpoch)
-	c.Tags(schema.Tag(0, v.AssignmentTimestamp != 0, &v.AssignmentTimestamp, schema.Int64))
+	fields.Int32(c, &v.AssignmentEpoch)
+	c.Tags(fields.Tag(0, v.AssignmentTimestamp != 0, &v.AssignmentTimestamp, fields.Int64))
 }

@@ -2,7 +2,7 @@ package record
 
 import (
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // StreamsGroupMemberMetadata holds a member's self-reported metadata.
@@ -42,7 +42,7 @@ func (r *StreamsGroupMemberMetadata) StreamsGroup() (id string, tombstone bool) 
 	return r.GroupID, r.Value == nil
 }
 
-func (r *StreamsGroupMemberMetadata) keyFields(c *schema.Coder) {
+func (r *StreamsGroupMemberMetadata) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -52,17 +52,17 @@ func (r *StreamsGroupMemberMetadata) newValue() valued {
 	return r.Value
 }
 
-func (v *StreamsGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
+func (v *StreamsGroupMemberMetadataValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
 	c.NullableText(&v.InstanceID)
 	c.NullableText(&v.RackID)
 	c.Text(&v.ClientID)
 	c.Text(&v.ClientHost)
-	schema.Int32(c, &v.RebalanceTimeoutMs)
-	schema.Int32(c, &v.TopologyEpoch)
+	fields.Int32(c, &v.RebalanceTimeoutMs)
+	fields.Int32(c, &v.TopologyEpoch)
 	c.Text(&v.ProcessID)
 	nullableEndpoint(c, &v.UserEndpoint)
-	schema.Array(c, &v.ClientTags, 3, keyValue)
+	fields.Array(c, &v.ClientTags, 3, keyValue)
 	c.Tags()
 }
 
@@ -74,19 +74,19 @@ type Endpoint struct {
 
 // nullableEndpoint encodes or decodes an untagged nullable structure, which starts with -1 (null)
 // or 1.
-func nullableEndpoint(c *schema.Coder, endpoint **Endpoint) {
+func nullableEndpoint(c *fields.Coder, endpoint **Endpoint) {
 	marker := int8(-1)
 	if *endpoint != nil {
 		marker = 1
 	}
-	if schema.Int8(c, &marker); marker < 0 {
+	if fields.Int8(c, &marker); marker < 0 {
 		return
 	}
 	if !c.Writing() {
 		*endpoint = &Endpoint{}
 	}
 	c.Text(&(*endpoint).Host)
-	schema.Int16(c, &(*endpoint).Port)
+	fields.Int16(c, &(*endpoint).Port)
 	c.Tags()
 }
 
@@ -102,12 +102,12 @@ type TaskIDs struct {
 // Tasks lists a member's tasks by role.
 type Tasks struct{ Active, Standby, Warmup []TaskIDs }
 
-func tasksByRole(c *schema.Coder, tasks *Tasks) {
+func tasksByRole(c *fields.Coder, tasks *Tasks) {
 	for _, role := range []*[]TaskIDs{&tasks.Active, &tasks.Standby, &tasks.Warmup} {
-		schema.Array(c, role, 3, func(c *schema.Coder, t *TaskIDs) {
+		fields.Array(c, role, 3, func(c *fields.Coder, t *TaskIDs) {
 			c.Text(&t.SubtopologyID)
-			schema.Array(c, &t.Partitions, 4, schema.Int32)
-			c.Tags(schema.Tag(0, t.AssignmentEpochs != nil, &t.AssignmentEpochs, epochsOrNull))
+			fields.Array(c, &t.Partitions, 4, fields.Int32)
+			c.Tags(fields.Tag(0, t.AssignmentEpochs != nil, &t.AssignmentEpochs, epochsOrNull))
 		})
 	}
 }
@@ -140,7 +140,7 @@ func (r *StreamsGroupTargetAssignmentMember) StreamsGroup() (id string, tombston
 	return r.GroupID, r.Value == nil
 }
 
-func (r *StreamsGroupTargetAssignmentMember) keyFields(c *schema.Coder) {
+func (r *StreamsGroupTargetAssignmentMember) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -150,7 +150,7 @@ func (r *StreamsGroupTargetAssignmentMember) newValue() valued {
 	return r.Value
 }
 
-func (v *StreamsGroupTargetAssignmentMemberValue) fields(c *schema.Coder, _ int16) {
+func (v *StreamsGroupTargetAssignmentMemberValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
 	tasksByRole(c, &v.Tasks)
 	c.Tags()
@@ -189,7 +189,7 @@ func (r *StreamsGroupCurrentMemberAssignment) StreamsGroup() (id string, tombsto
 	return r.GroupID, r.Value == nil
 }
 
-func (r *StreamsGroupCurrentMemberAssignment) keyFields(c *schema.Coder) {
+func (r *StreamsGroupCurrentMemberAssignment) keyFields(c *fields.Coder) {
 	c.Text(&r.GroupID)
 	c.Text(&r.MemberID)
 }
@@ -199,11 +199,11 @@ func (r *StreamsGroupCurrentMemberAssignment) newValue() valued {
 	return r.Value
 }
 
-func (v *StreamsGroupCurrentMemberAssignmentValue) fields(c *schema.Coder, _ int16) {
+func (v *StreamsGroupCurrentMemberAssignmentValue) fields(c *fields.Coder, _ int16) {
 	c.Compact = true
-	schema.Int32(c, &v.MemberEpoch)
-	schema.Int32(c, &v.PreviousMemberEpoch)
-	schema.Int8(c, &v.State)
+	fields.Int32(c, &v.MemberEpoch)
+	fields.Int32(c, &v.PreviousMemberEpoch)
+	fields.Int8(c, &v.State)
 	tasksByRole(c, &v.Assigned)
 	tasksByRole(c, &v.PendingRevocation)
 	c.Tags()

@@ -8,7 +8,7 @@ import (
 
 // Expire is called when the group's timer fires. It starts the sessions of new members, and removes
 // expired members until the batch is full.
-func (g *Group) Expire(c *Call, room *coordinator.Room) {
+func (g *Group) Expire(c *Call, capacity *coordinator.Capacity) {
 	var expired []string
 	next := kafka.Never
 	for id, m := range g.members.Entries() {
@@ -17,7 +17,7 @@ func (g *Group) Expire(c *Call, room *coordinator.Room) {
 		}
 		// Include expired members in next, so that their removal is retried if the write fails.
 		next = min(next, m.deadline)
-		if m.deadline <= c.Due() && !room.Full() {
+		if m.deadline <= c.Due() && !capacity.Full() {
 			c.Log.Warn("group member timed out", "group", g.id, "member", id)
 			c.Decision.Write(g.memberTombstones(id)...)
 			expired = append(expired, id)

@@ -62,6 +62,6 @@ func (g *Group) probeHeartbeat(c Call, id string) (d coordinator.Decision) {
 	response, rejected := g.Heartbeat(&c, &kmsg.ShareGroupHeartbeatRequest{MemberID: id,
 		MemberEpoch: int32(g.currentOf(id).MemberEpoch)})
 	assert.That(rejected == nil, "a heartbeat with the member's epoch succeeds")
-	d.Answer(0, response)
+	d.Respond(0, response)
 	return d
 }

@@ -76,7 +76,7 @@ func (w *world) print(values ...any) { fmt.Fprintln(&w.out, values...) }
 func (w *world) send(q kmsg.Request) kmsg.Response {
 	d, _ := w.Handle(w.moment, []coordinator.Request{{Body: q}})
 	w.write(d)
-	return d.Answers[0].Response
+	return d.Responses[0].Response
 }
 
 func (w *world) update(operation func(*share.Group, *share.Call) *share.Rejection) bool {

@@ -61,15 +61,15 @@ func (g *Group) change(id string, edit func(*member)) {
 		return
 	}
 	g.members.Delete(id)
-	g.forget(id)
+	g.dropMember(id)
 	if g.Empty() {
 		g.shutdownBy = ""
 		g.owners.shrink()
 	}
 }
 
-// forget drops the in-memory state of a member that is not in the group.
-func (g *Group) forget(id string) {
+// dropMember drops the in-memory state of a member that is not in the group.
+func (g *Group) dropMember(id string) {
 	g.timers.remove(id)
 	g.bytes -= g.progress[id].size()
 	delete(g.progress, id)

@@ -33,10 +33,10 @@ type description struct {
 	graph  *processorGraph
 	bytes  int
 	author string
-	// asked is the member from which the description was last requested. It has until retryAt to send
+	// requestedFrom is the member from which the description was last requested. It has until retryAt to send
 	// it.
-	asked   string
-	retryAt kafka.Instant
+	requestedFrom string
+	retryAt       kafka.Instant
 }
 
 // solicitDescription decides whether to request the description from the sender of a heartbeat.
@@ -49,10 +49,10 @@ func (s *step) solicitDescription(q *kmsg.StreamsGroupHeartbeatRequest, m *membe
 		return false
 	}
 	present := func(id string) bool { return members.Has(id) && id != s.replaced }
-	if present(d.author) || present(d.asked) && s.Now < d.retryAt {
+	if present(d.author) || present(d.requestedFrom) && s.Now < d.retryAt {
 		return false
 	}
-	d.asked, d.retryAt = m.id, s.Now.Plus(s.Settings.SessionTimeout)
+	d.requestedFrom, d.retryAt = m.id, s.Now.Plus(s.Settings.SessionTimeout)
 	return true
 }
 

@@ -76,16 +76,16 @@ func (g *Group) NextDeadline() kafka.Instant { return g.timers.queue.Next() }
 func (g *Group) Expire(c *Call) []record.Record {
 	var d coordinator.Decision
 	// use half of the batch, because other groups share it
-	room := coordinator.NewRoom(&d, c.BatchBytesMax/2)
+	capacity := coordinator.NewCapacity(&d, c.BatchBytesMax/2)
 	removed, delayEnded := map[string]bool{}, false
-	for g.NextDeadline() <= c.Due() && !room.Full() {
+	for g.NextDeadline() <= c.Due() && !capacity.Full() {
 		t := g.timers.queue.Take(c.Due())
 		m, found := g.members.Get(t.Member)
 		switch {
 		case t == g.timers.initialDelay:
 			delayEnded = true
 		case !found: // the member's join was never written to the log
-			g.forget(t.Member)
+			g.dropMember(t.Member)
 		case t == &g.timers.members[m.id].session || m.state == unrevoked:
 			g.timers.queue.Start(t, c.Now.Plus(removalRetry))
 			if !removed[m.id] {

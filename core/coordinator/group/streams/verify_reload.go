@@ -57,6 +57,6 @@ func (g *Group) probeHeartbeat(c Call, m *member) (d coordinator.Decision) {
 		RebalanceTimeoutMillis: -1, EndpointInformationEpoch: -1,
 		ActiveTasks: m.assigned.Active.Wire(), StandbyTasks: m.assigned.Standby.Wire()})
 	d.Write(records...)
-	d.Answer(0, response)
+	d.Respond(0, response)
 	return d
 }

@@ -94,11 +94,11 @@ func (w *world) call(q kmsg.Request) kmsg.Response {
 		return nil
 	}
 	w.missing = nil
-	if r, ok := d.Answers[0].Response.(*streams.MissingTopics); ok {
+	if r, ok := d.Responses[0].Response.(*streams.MissingTopics); ok {
 		w.missing = r.Topics
 		return r.StreamsGroupHeartbeatResponse
 	}
-	return d.Answers[0].Response
+	return d.Responses[0].Response
 }
 
 func (w *world) wait(d time.Duration) {
@@ -118,7 +118,7 @@ func (w *world) createMissing() {
 func (w *world) describe() kmsg.StreamsGroupDescribeResponseGroup {
 	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}}
 	d, _ := w.machine.Handle(w.now, []coordinator.Request{{Body: q}})
-	return d.Answers[0].Response.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
+	return d.Responses[0].Response.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
 }
 
 // push sends a topology description that consists of one processor.

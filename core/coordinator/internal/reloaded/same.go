@@ -31,7 +31,7 @@ func SameResponse(what string, live, loaded kmsg.Response) {
 
 // SameDecision asserts that two decisions on one request have the same records and response.
 func SameDecision(what string, live, loaded coordinator.Decision) {
-	SameResponse(what, live.Answers[0].Response, loaded.Answers[0].Response)
+	SameResponse(what, live.Responses[0].Response, loaded.Responses[0].Response)
 	require(slices.EqualFunc(live.Records, loaded.Records, sameRecord), what, live, loaded)
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ErrUnknown is returned for a record type or version that this broker does not support. Replay
@@ -95,7 +95,7 @@ func (r *Snapshot) AppendValue(dst []byte) []byte {
 	if r.Value == nil {
 		return nil
 	}
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, 0))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, 0))
 	r.Value.snapshotFields(&c)
 	return c.Bytes()
 }
@@ -105,7 +105,7 @@ func (r *Update) AppendKey(dst []byte) []byte { return r.Key.appendTo(dst, updat
 
 // AppendValue implements coordinator.Record.
 func (r *Update) AppendValue(dst []byte) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, 0))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, 0))
 	r.Value.updateFields(&c)
 	return c.Bytes()
 }
@@ -113,9 +113,9 @@ func (r *Update) AppendValue(dst []byte) []byte {
 // Parse decodes a *Snapshot or an *Update, which shares no memory with the arguments. Errors wrap
 // ErrUnknown or ErrMalformed.
 func Parse(key, value []byte) (coordinator.Record, error) {
-	c := schema.Reader(key)
+	c := fields.Reader(key)
 	var kind, version int16
-	if schema.Int16(&c, &kind); c.Err() == nil && kind != snapshotType && kind != updateType {
+	if fields.Int16(&c, &kind); c.Err() == nil && kind != snapshotType && kind != updateType {
 		return nil, fmt.Errorf("%w: key type %d", ErrUnknown, kind)
 	}
 	var k Key
@@ -125,8 +125,8 @@ func Parse(key, value []byte) (coordinator.Record, error) {
 	if value == nil && kind == snapshotType {
 		return &Snapshot{Key: k}, nil
 	}
-	c = schema.Reader(value)
-	if schema.Int16(&c, &version); c.Err() == nil && version != 0 {
+	c = fields.Reader(value)
+	if fields.Int16(&c, &version); c.Err() == nil && version != 0 {
 		return nil, fmt.Errorf("%w: value version %d", ErrUnknown, version)
 	}
 	var r coordinator.Record
@@ -146,43 +146,43 @@ func Parse(key, value []byte) (coordinator.Record, error) {
 }
 
 func (k *Key) appendTo(dst []byte, kind uint16) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, kind))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, kind))
 	k.fields(&c)
 	return c.Bytes()
 }
 
-func (k *Key) fields(c *schema.Coder) {
+func (k *Key) fields(c *fields.Coder) {
 	c.Text(&k.Group)
-	schema.UUID(c, &k.Partition.Topic)
-	schema.Int32(c, &k.Partition.Partition)
+	fields.UUID(c, &k.Partition.Topic)
+	fields.Int32(c, &k.Partition.Partition)
 }
 
-func (s *State) snapshotFields(c *schema.Coder) {
-	schema.Int32(c, &s.SnapshotEpoch)
-	schema.Int32(c, &s.StateEpoch)
-	schema.Int32(c, &s.LeaderEpoch)
-	schema.Int64(c, &s.StartOffset)
-	schema.Int64(c, &s.Created)
-	schema.Int64(c, &s.Written)
+func (s *State) snapshotFields(c *fields.Coder) {
+	fields.Int32(c, &s.SnapshotEpoch)
+	fields.Int32(c, &s.StateEpoch)
+	fields.Int32(c, &s.LeaderEpoch)
+	fields.Int64(c, &s.StartOffset)
+	fields.Int64(c, &s.Created)
+	fields.Int64(c, &s.Written)
 	s.rangesAndTags(c)
 }
 
-func (p *Progress) updateFields(c *schema.Coder) {
-	schema.Int32(c, &p.SnapshotEpoch)
-	schema.Int32(c, &p.LeaderEpoch)
-	schema.Int64(c, &p.StartOffset)
+func (p *Progress) updateFields(c *fields.Coder) {
+	fields.Int32(c, &p.SnapshotEpoch)
+	fields.Int32(c, &p.LeaderEpoch)
+	fields.Int64(c, &p.StartOffset)
 	p.rangesAndTags(c)
 }
 
-func (p *Progress) rangesAndTags(c *schema.Coder) {
+func (p *Progress) rangesAndTags(c *fields.Coder) {
 	c.Compact = true
-	schema.Array(c, &p.Ranges, RangeBytes, func(c *schema.Coder, r *Range) {
-		schema.Int64(c, &r.First)
-		schema.Int64(c, &r.Last)
-		schema.Int8(c, &r.State)
-		schema.Int16(c, &r.DeliveryCount)
+	fields.Array(c, &p.Ranges, RangeBytes, func(c *fields.Coder, r *Range) {
+		fields.Int64(c, &r.First)
+		fields.Int64(c, &r.Last)
+		fields.Int8(c, &r.State)
+		fields.Int16(c, &r.DeliveryCount)
 		c.Tags()
 	})
-	c.Tags(schema.Tag(0, p.DeliveryCompleteCount != UnknownCount, &p.DeliveryCompleteCount,
-		schema.Int32[int32]))
+	c.Tags(fields.Tag(0, p.DeliveryCompleteCount != UnknownCount, &p.DeliveryCompleteCount,
+		fields.Int32[int32]))
 }

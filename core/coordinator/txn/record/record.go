@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/order"
-	"odradek/core/wire/schema"
+	"odradek/core/wire/fields"
 )
 
 // ErrUnknown is returned for a record type or version that this broker does not support. As in
@@ -93,7 +93,7 @@ func Sorted(list []Partition) []Partition {
 
 // AppendKey implements coordinator.Record.
 func (r *Transaction) AppendKey(dst []byte) []byte {
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, 0))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, 0))
 	c.Text(&r.ID)
 	return c.Bytes()
 }
@@ -107,7 +107,7 @@ func (r *Transaction) AppendValue(dst []byte) []byte {
 	if r.Legacy {
 		version = 0
 	}
-	c := schema.Writer(binary.BigEndian.AppendUint16(dst, version))
+	c := fields.Writer(binary.BigEndian.AppendUint16(dst, version))
 	r.Value.fields(&c, int16(version))
 	return c.Bytes()
 }
@@ -118,9 +118,9 @@ const valueVersionMax = 1
 // Parse decodes a record, which shares no memory with the arguments. Errors wrap ErrUnknown, after
 // which replay can continue, or ErrMalformed.
 func Parse(key, value []byte) (*Transaction, error) {
-	c := schema.Reader(key)
+	c := fields.Reader(key)
 	var version int16
-	if schema.Int16(&c, &version); c.Err() == nil && version != 0 {
+	if fields.Int16(&c, &version); c.Err() == nil && version != 0 {
 		return nil, fmt.Errorf("%w: key of version %d", ErrUnknown, version)
 	}
 	r := &Transaction{}
@@ -130,8 +130,8 @@ func Parse(key, value []byte) (*Transaction, error) {
 	if value == nil {
 		return r, nil
 	}
-	c = schema.Reader(value)
-	if schema.Int16(&c, &version); c.Err() == nil && (version < 0 || version > valueVersionMax) {
+	c = fields.Reader(value)
+	if fields.Int16(&c, &version); c.Err() == nil && (version < 0 || version > valueVersionMax) {
 		return nil, fmt.Errorf("%w: value of version %d", ErrUnknown, version)
 	}
 	r.Legacy = version == 0
@@ -147,31 +147,31 @@ func Parse(key, value []byte) (*Transaction, error) {
 	return r, nil
 }
 
-func (v *Value) fields(c *schema.Coder, version int16) {
+func (v *Value) fields(c *fields.Coder, version int16) {
 	c.Compact = version >= 1
-	schema.Int64(c, &v.ProducerID)
-	schema.Int16(c, &v.Epoch)
-	schema.Int32(c, &v.TimeoutMs)
-	schema.Int8(c, &v.State)
+	fields.Int64(c, &v.ProducerID)
+	fields.Int16(c, &v.Epoch)
+	fields.Int32(c, &v.TimeoutMs)
+	fields.Int8(c, &v.State)
 	topics := v.topics()
-	schema.NullableArray(c, &topics, 3, func(c *schema.Coder, t *topicPartitions) {
+	fields.NullableArray(c, &topics, 3, func(c *fields.Coder, t *topicPartitions) {
 		c.Text(&t.topic)
-		schema.Array(c, &t.partitions, 4, schema.Int32[kafka.Partition])
+		fields.Array(c, &t.partitions, 4, fields.Int32[kafka.Partition])
 		c.Tags()
 	})
 	if !c.Writing() {
 		v.setTopics(topics)
 	}
-	schema.Int64(c, &v.Updated)
-	schema.Int64(c, &v.Begun)
+	fields.Int64(c, &v.Updated)
+	fields.Int64(c, &v.Begun)
 	c.Tags(
-		schema.Tag(0, v.PreviousProducerID != kafka.NoProducerID, &v.PreviousProducerID,
-			schema.Int64[kafka.ProducerID]),
-		schema.Tag(1, v.NextProducerID != kafka.NoProducerID, &v.NextProducerID,
-			schema.Int64[kafka.ProducerID]),
-		schema.Tag(2, v.Version != 0, &v.Version, schema.Int16[int16]),
-		schema.Tag(lastEpochTag, v.LastEpoch != kafka.NoProducerEpoch, &v.LastEpoch,
-			schema.Int16[kafka.ProducerEpoch]))
+		fields.Tag(0, v.PreviousProducerID != kafka.NoProducerID, &v.PreviousProducerID,
+			fields.Int64[kafka.ProducerID]),
+		fields.Tag(1, v.NextProducerID != kafka.NoProducerID, &v.NextProducerID,
+			fields.Int64[kafka.ProducerID]),
+		fields.Tag(2, v.Version != 0, &v.Version, fields.Int16[int16]),
+		fields.Tag(lastEpochTag, v.LastEpoch != kafka.NoProducerEpoch, &v.LastEpoch,
+			fields.Int16[kafka.ProducerEpoch]))
 }
 
 // lastEpochTag is private. Apache Kafka 4.4 ignores it, and fences a producer that retries

@@ -134,8 +134,8 @@ func (s *Spans) AreKnown() bool {
 func (s *Spans) Add(h batchfile.Header, spanBytes int64) {
 	position := s.last.End
 	added := Span{End: position + h.Size, Next: h.Next, Digest: Of(position, h)}
-	hasRoom := s.last.IsKnown() && position-s.lastFrom < spanBytes
-	if hasRoom || position == 0 {
+	hasSpace := s.last.IsKnown() && position-s.lastFrom < spanBytes
+	if hasSpace || position == 0 {
 		added.Digest = s.last.Plus(added.Digest)
 		s.last = added
 		return
@@ -178,8 +178,8 @@ func (s *Spans) Resized(end int64, next kafka.Offset, rest Digest) Spans {
 	return NewSpans(append(s.first(i), Span{End: end, Next: next, Digest: rest}))
 }
 
-// Forget discards the digests of the spans that overlap a range.
-func (s *Spans) Forget(r Range) {
+// Discard discards the digests of the spans that overlap a range.
+func (s *Spans) Discard(r Range) {
 	all := s.first(s.Len())
 	for i := s.Find(r.From); i <= s.Find(r.End-1); i++ {
 		all[i].Digest = Digest{}

@@ -154,7 +154,7 @@ func (s *Segment) closeFile() error {
 		f.segments[last] = nil
 		f.segments = f.segments[:last]
 		f.endLoan(s)
-		s.forgetOnlyCopy()
+		s.dropOnlyCopy()
 	}
 	s.File = nil
 	return file.Close()

@@ -41,7 +41,7 @@ func (s *Segment) holdsOnlyCopy() bool {
 	return true
 }
 
-func (s *Segment) forgetOnlyCopy() {
+func (s *Segment) dropOnlyCopy() {
 	if s.onlyCopy {
 		s.onlyCopy = false
 		s.Pool.onlyCopies--
@@ -161,7 +161,7 @@ func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()
 		return err
 	}
 	s.Pool.endLoan(s)
-	s.forgetOnlyCopy()
+	s.dropOnlyCopy()
 	s.detached, s.File = append(s.detached, s.File), r.file
 	s.synced, s.written, s.reserved = r.synced, max(r.synced, 0), s.Size
 	s.reads = verifiedReads{}

@@ -346,7 +346,7 @@ func (p *process) corrupt(t *task.Task) error {
 	}
 	// Compaction renames open files, so the handle may have a temporary name.
 	m.corruptFile = r.File.Name()[:len(logDir+"/00000000000000000000.log")]
-	return p.disks[m.home].Damage(m.corruptFile, r.Position+kafka.Position(r.Length-2))
+	return p.disks[m.home].Corrupt(m.corruptFile, r.Position+kafka.Position(r.Length-2))
 }
 
 func (p *process) compact(t *task.Task) error {

@@ -44,9 +44,9 @@ func (r *record) build() batch.Batch {
 	var b batch.Batch
 	switch r.kind {
 	case abort:
-		b = batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, r.producer, 0, timestamp)
+		b = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, r.producer, 0, timestamp)
 	case commit:
-		b = batch.BuildEndMarker(batch.Commit, batch.EndMarker{}, r.producer, 0, timestamp)
+		b = batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, r.producer, 0, timestamp)
 	default:
 		builder := batch.NewBuilder()
 		if r.kind != plain {

@@ -110,7 +110,7 @@ func (p *process) mount(t *task.Task, i int) error {
 		return err
 	}
 	p.homes[i] = log.NewHome(&env.World{
-		Disk: disk, Loop: p.loop, Clock: p, Random: new(random), Lower: p.lower, Beside: p.beside,
+		Disk: disk, Loop: p.loop, Clock: p, Random: new(random), Lower: p.lower, OnWorker: p.onWorker,
 	}, j)
 	p.homes[i].Recovered = recovered
 	p.homes[i].LimitFiles(p.world.filesMax)
@@ -129,7 +129,7 @@ func (p *process) lower(name string, lowest, usual int) int {
 	return usual
 }
 
-func (p *process) beside(t *task.Task, work func()) {
+func (p *process) onWorker(t *task.Task, work func()) {
 	p.mounts[0].Wait(t, "a worker thread")
 	work()
 }

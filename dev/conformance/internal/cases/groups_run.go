@@ -122,9 +122,9 @@ func (r *groupRun) observe(stop context.Context) {
 
 // fetchOffsets observes the committed offsets once.
 func (r *groupRun) fetchOffsets(ctx context.Context) (history.Observation, error) {
-	o := history.Observation{Asked: clients.Millis(time.Now()), Offsets: map[int32]history.Offset{}}
+	o := history.Observation{Sent: clients.Millis(time.Now()), Offsets: map[int32]history.Offset{}}
 	offsets, err := r.admin.FetchOffsets(ctx, r.group)
-	o.Answered = clients.Millis(time.Now())
+	o.Received = clients.Millis(time.Now())
 	if err != nil {
 		return o, err
 	}
@@ -294,7 +294,7 @@ func (r *groupRun) finish(ctx context.Context) error {
 	for _, m := range r.members {
 		h.Members = append(h.Members, m.History())
 	}
-	failed = append(failed, h.Judge())
+	failed = append(failed, h.Check())
 	err = errors.Join(failed...)
 	r.printSummary(&h)
 	if err != nil {
@@ -399,7 +399,7 @@ func (r *groupRun) saveOutput(dir string) error {
 	}
 	var text strings.Builder
 	for _, o := range r.observations {
-		fmt.Fprintf(&text, "observed %d %d %v\n", o.Asked, o.Answered, o.Offsets)
+		fmt.Fprintf(&text, "observed %d %d %v\n", o.Sent, o.Received, o.Offsets)
 	}
 	return os.WriteFile(filepath.Join(dir, r.group+"-observed.txt"), []byte(text.String()), 0o644)
 }

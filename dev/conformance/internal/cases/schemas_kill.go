@@ -64,7 +64,7 @@ func runSchemasKill(ctx context.Context, s *suite.Suite, kills int) (err error) 
 		err = h.verify(ctx)
 	}
 	fmt.Fprintf(s.Out, "%d kills; %d registrations kept, %d deleted permanently, %d unanswered\n",
-		kills, len(h.kept), h.deleted, h.unanswered)
+		kills, len(h.kept), h.deleted, h.unacknowledged)
 	return errors.Join(append(h.violations, err)...)
 }
 
@@ -102,11 +102,11 @@ func killRegistries(
 type registryHistory struct {
 	instances []*registryInstance
 
-	mutex               sync.Mutex
-	texts               map[int]string     // by ID
-	kept                []sr.SubjectSchema // acknowledged, and never deleted
-	deleted, unanswered int
-	violations          []error
+	mutex                   sync.Mutex
+	texts                   map[int]string     // by ID
+	kept                    []sr.SubjectSchema // acknowledged, and never deleted
+	deleted, unacknowledged int
+	violations              []error
 }
 
 // write registers new schemas until ctx ends. It permanently deletes every fourth one, which often
@@ -159,7 +159,7 @@ func (h *registryHistory) locked(f func()) {
 func (h *registryHistory) failed(request string, err error) {
 	response, ok := errors.AsType[*sr.ResponseError](err)
 	h.locked(func() {
-		if h.unanswered++; ok && response.StatusCode < http.StatusInternalServerError {
+		if h.unacknowledged++; ok && response.StatusCode < http.StatusInternalServerError {
 			h.violations = append(h.violations, fmt.Errorf("%s: %w", request, err))
 		}
 	})

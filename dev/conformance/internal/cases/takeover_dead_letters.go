@@ -128,8 +128,8 @@ func (q *failingJobs) step(lines ...string) func(context.Context) error {
 	}
 }
 
-// refuses checks that a line fails, eventually with the given text.
-func (q *failingJobs) refuses(ctx context.Context, line, text string) error {
+// rejects checks that a line fails, eventually with the given text.
+func (q *failingJobs) rejects(ctx context.Context, line, text string) error {
 	return wait.For(ctx, suite.PollInterval, sharingTimeout, func() error {
 		if _, err := q.run(ctx, line); err == nil || !strings.Contains(err.Error(), text) {
 			return fmt.Errorf("%s: got error %v, want %q", line, err, text)
@@ -145,7 +145,7 @@ func (q *failingJobs) create(ctx context.Context) error {
 		return fmt.Errorf("%w: dead letters need Kafka 4.4", suite.ErrSkip)
 	}
 	if err == nil {
-		err = q.refuses(ctx, create+"unprefixed", `does not start with "dlq."`)
+		err = q.rejects(ctx, create+"unprefixed", `does not start with "dlq."`)
 	}
 	return errors.Join(err, q.step(create+letterTopic)(ctx))
 }
@@ -155,7 +155,7 @@ func (q *failingJobs) downgrade(ctx context.Context) error {
 	if _, err := q.run(ctx, "features downgrade share.version=1 --yes"); err != nil {
 		return err
 	}
-	return q.refuses(ctx, "queues alter "+failingQueue+" --dead-letters "+letterTopic,
+	return q.rejects(ctx, "queues alter "+failingQueue+" --dead-letters "+letterTopic,
 		"share.version=2")
 }
 

@@ -99,8 +99,8 @@ type Member struct {
 // Observation is the result of one OffsetFetch request by the observer, a client outside the group
 // that polls the committed offsets.
 type Observation struct {
-	// Asked and Answered are the times of the request and the response.
-	Asked, Answered Millis
+	// Sent and Received are the times of the request and the response.
+	Sent, Received Millis
 	// Offsets holds the committed offset of each partition that has one.
 	Offsets map[int32]Offset
 }

@@ -17,7 +17,7 @@ type Rule struct {
 	check func(c *checker)
 }
 
-// Rules returns the rules that Judge checks.
+// Rules returns the rules that Check checks.
 func Rules() []Rule {
 	return []Rule{
 		{"Value", "a consumed record is the one that the log has at its offset", (*checker).values},
@@ -36,8 +36,8 @@ func Rules() []Rule {
 	}
 }
 
-// Judge checks the history against all rules. It returns the violations, or nil.
-func (h *History) Judge() error {
+// Check checks the history against all rules. It returns the violations, or nil.
+func (h *History) Check() error {
 	c := newChecker(h)
 	var all []error
 	for _, rule := range Rules() {
@@ -104,7 +104,7 @@ func newChecker(h *History) *checker {
 	for _, o := range h.Observations {
 		for partition, offset := range o.Offsets {
 			c.floors[partition] = append(c.floors[partition],
-				floor{o.Answered, offset, "the observer"})
+				floor{o.Received, offset, "the observer"})
 		}
 	}
 	for _, floors := range c.floors {
@@ -253,9 +253,9 @@ func (c *checker) neverBack() {
 			if !ok {
 				offset = -1
 			}
-			if f := c.floorBefore(partition, o.Asked); f.offset > offset {
+			if f := c.floorBefore(partition, o.Sent); f.offset > offset {
 				c.report("the coordinator, asked at %d, said that %d is committed of partition %d,"+
-					" and %s knew before, at %d, of %d", o.Asked, offset, partition, f.source, f.knownAt, f.offset)
+					" and %s knew before, at %d, of %d", o.Sent, offset, partition, f.source, f.knownAt, f.offset)
 			}
 		}
 	}

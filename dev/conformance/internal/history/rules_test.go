@@ -59,7 +59,7 @@ func readScript(t *testing.T, path string) (*History, []string) {
 func readObservation(t *testing.T, fields []string) Observation {
 	t.Helper()
 	o := Observation{Offsets: map[int32]Offset{}}
-	if _, err := fmt.Sscan(fields[0]+" "+fields[1], &o.Asked, &o.Answered); err != nil {
+	if _, err := fmt.Sscan(fields[0]+" "+fields[1], &o.Sent, &o.Received); err != nil {
 		t.Fatal(err)
 	}
 	for _, pair := range fields[2:] {
@@ -85,7 +85,7 @@ func TestScripts(t *testing.T) {
 			h, want := readScript(t, path)
 			found := map[string]bool{}
 			text := ""
-			if err := h.Judge(); err != nil {
+			if err := h.Check(); err != nil {
 				text = err.Error()
 			}
 			for _, line := range strings.Split(text, "\n") {
@@ -116,7 +116,7 @@ func TestScripts(t *testing.T) {
 func TestViolationsAreLimited(t *testing.T) {
 	h := &History{Log: [][]string{make([]string, 1000)},
 		Observations: []Observation{{Offsets: map[int32]Offset{0: 1000}}}}
-	text := h.Judge().Error()
+	text := h.Check().Error()
 	if lines := strings.Count(text, "\n") + 1; lines != violationsMax+1 {
 		t.Errorf("%d lines, want %d", lines, violationsMax+1)
 	}

@@ -194,7 +194,7 @@ func withLog(err error, n *node) error {
 	if err == nil || n.PID() == 0 {
 		return err
 	}
-	return fmt.Errorf("%w\nthe log of %v ends with: %s", err, n, n.Said())
+	return fmt.Errorf("%w\nthe log of %v ends with: %s", err, n, n.OutputTail())
 }
 
 // connect checks that the node accepts connections.

@@ -132,7 +132,7 @@ func (r *run) startTraffic(ctx context.Context) (err error) {
 		return err
 	}
 	r.routes = map[route]bool{}
-	r.traffic.Bootstrap, r.traffic.Excused = r.bootstrap(), r.isEndTxnRace
+	r.traffic.Bootstrap, r.traffic.IsExpected = r.bootstrap(), r.isEndTxnRace
 	r.traffic.ConsumerProtocol = r.features["group.version"] > 0
 	r.traffic.ShareGroup = r.features["share.version"] > 0
 	r.traffic.DeadLetters = r.features["share.version"] > 1

@@ -103,8 +103,8 @@ type Record struct {
 	Broker int32
 	// Unconfirmed is set if the producer reported success without a response, as with acks=0.
 	Unconfirmed bool
-	// Refused is set if the record failed for a reason other than unavailability, such as its size.
-	Refused bool
+	// Rejected is set if the record failed for a reason other than unavailability, such as its size.
+	Rejected bool
 }
 
 // Add enters a record that is due now.

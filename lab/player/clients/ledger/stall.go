@@ -139,7 +139,7 @@ func (l *Ledger) stalls(records []*Record) (stalls []stall) {
 	current := stall{from: firstDue[0], source: records[0].Source, fastest: lowestLatency(records)}
 	for i, r := range byEnd {
 		current.to = l.endOf(r)
-		current.finished = r.Outcome == Acknowledged || r.Refused
+		current.finished = r.Outcome == Acknowledged || r.Rejected
 		if !current.finished && r.Outcome != Pending {
 			current.failed = true
 		}

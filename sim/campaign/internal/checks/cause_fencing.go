@@ -39,8 +39,8 @@ func (c change) wasInactive(id kafka.BrokerID) bool {
 // explainFencing reports whether the controller had a reason to fence a registered broker.
 func (c change) explainFencing(b *image.Broker) (found disturbance.Entries, ok bool) {
 	const (
-		exits   = disturbance.Down | disturbance.Shutdown
-		refusal = disturbance.Reset | disturbance.StaleDNS
+		exits     = disturbance.Down | disturbance.Shutdown
+		rejection = disturbance.Reset | disturbance.StaleDNS
 	)
 	n := c.run.Cluster.Node(b.ID)
 	// A broker's epoch is the offset of its registration.
@@ -52,7 +52,7 @@ func (c change) explainFencing(b *image.Broker) (found disturbance.Entries, ok b
 		healthy: kafka.Milliseconds(c.settings.HeartbeatMs) + roundTripTime}
 	from := session.since(c.decided)
 	found = append(c.During(from, c.now(), n), c.since(from, disturbance.All, causeNode(n))...)
-	for _, e := range found.During(c.decided.Plus(-probeTime), c.now(), refusal) {
+	for _, e := range found.During(c.decided.Plus(-probeTime), c.now(), rejection) {
 		if e.Subject.A == n.Index() || e.Subject.B == n.Index() {
 			return found, true // the controller takes a refused connection for an exit
 		}

@@ -75,5 +75,5 @@ func (w *causeWatcher) explainLag(r *replica.Replica, leader, follower *harness.
 			tightLagTimeout.Excuses(w.run, wasBehind || p.epochBegan >= from)
 	}
 	return found, ok || w.impaired(follower, now.Plus(-lag.limit)) ||
-		w.damaged(r.Topic, r.Partition.Partition, follower, leader)
+		w.isCorrupt(r.Topic, r.Partition.Partition, follower, leader)
 }

@@ -57,7 +57,7 @@ func (w *causeWatcher) checkReplacement(n *harness.Node, topic string) {
 		return // the topic has been deleted
 	}
 	for i := range t.Partitions() { // the event does not name the partition
-		if w.damaged(topic, kafka.Partition(i), n) {
+		if w.isCorrupt(topic, kafka.Partition(i), n) {
 			return
 		}
 	}
@@ -192,7 +192,7 @@ func (s *shardLogs) checkReset(was sample) {
 			return // nor does one that has skipped compacted offsets while it was catching up
 		}
 	}
-	if s.damaged(r.Topic, was.id.Partition, involved...) {
+	if s.isCorrupt(r.Topic, was.id.Partition, involved...) {
 		return
 	}
 	s.fail(replicationRule, s.node, s.since(left, disturbance.All, causeNode(s.node)),

@@ -99,7 +99,7 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		readded := slices.Contains(after.AddingReplicas, member) &&
 			!slices.Contains(before.AddingReplicas, member)
 		if !explained && !readded && !c.mustGiveUp(member, after) &&
-			!c.damaged(topic, id.Partition, c.run.Cluster.Node(member)) {
+			!c.isCorrupt(topic, id.Partition, c.run.Cluster.Node(member)) {
 			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "leaves the ISR %v of %s-%d, led "+
 				"by broker %d, with a lag timeout of %d ms", before.ISR, topic, id.Partition,
 				before.Leader, c.settings.LagMs)
@@ -115,7 +115,7 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		!c.mayBePreferredElection(before, after) && !c.mustGiveUp(old, after) &&
 		!c.mayHaveWrongClock(c.run.Cluster.Node(old),
 			c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs))) &&
-		!c.damaged(topic, id.Partition, c.run.Cluster.Node(old)) {
+		!c.isCorrupt(topic, id.Partition, c.run.Cluster.Node(old)) {
 		n := c.run.Cluster.Node(old)
 		c.fail(electionRule, n, c.since(c.decided.Plus(-resumeTime), disturbance.All, causeNode(n)),
 			"is replaced by broker %d as the leader of %s-%d", after.Leader, topic, id.Partition)

@@ -14,12 +14,12 @@ import (
 // Exemption from re-replication-has-cause: A replica may discard its log, leave the ISR or lose the
 // leadership at any time after damage to its own files, to its leader's, or to the files that all
 // replicas of either node depend on.
-var damagedReplica = exempt.New("damaged-replica")
+var corruptReplica = exempt.New("damaged-replica")
 
-// damaged reports whether damage to a partition on one of the nodes excuses a degradation.
-func (w *causeWatcher) damaged(topic string, p kafka.Partition, nodes ...*harness.Node) bool {
-	isHit := func(n *harness.Node) bool { return n.Damaged(log.DirName(topic, p)) }
-	return damagedReplica.Excuses(w.run, slices.ContainsFunc(nodes, isHit))
+// isCorrupt reports whether damage to a partition on one of the nodes excuses a degradation.
+func (w *causeWatcher) isCorrupt(topic string, p kafka.Partition, nodes ...*harness.Node) bool {
+	isHit := func(n *harness.Node) bool { return n.MayHaveLostData(log.DirName(topic, p)) }
+	return corruptReplica.Excuses(w.run, slices.ContainsFunc(nodes, isHit))
 }
 
 // impaired reports whether a fault may have made a node report a full, stalled or failed log

@@ -23,9 +23,9 @@ func TestTimeoutNeedsRecentAndLongEnoughFaults(t *testing.T) {
 		want    bool
 	}{
 		{"no fault", long, nil, false},
-		{"a long partition", long, list{during(disturbance.Cut, 50_000, 60_000)}, true},
-		{"a brief partition", long, list{during(disturbance.Cut, 59_000, 60_000)}, false},
-		{"an old partition", long, list{during(disturbance.Cut, 10_000, 30_000)}, false},
+		{"a long partition", long, list{during(disturbance.NetworkPartition, 50_000, 60_000)}, true},
+		{"a brief partition", long, list{during(disturbance.NetworkPartition, 59_000, 60_000)}, false},
+		{"an old partition", long, list{during(disturbance.NetworkPartition, 10_000, 30_000)}, false},
 		{"consecutive delays add up", long, list{during(disturbance.Paused, 52_000, 55_000),
 			during(disturbance.DiskSlow, 55_000, 58_000)}, true},
 		{"concurrent delays do not", long, list{during(disturbance.Paused, 52_000, 55_000),

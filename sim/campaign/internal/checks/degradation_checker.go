@@ -127,7 +127,7 @@ func (c *checker) onEvent(n *harness.Node, e harness.Event) {
 		p.withdrawn = len(c.ledger.During(p.booted, c.now(), stalling, disturbance.Node(n.Index()))) > 0
 	case "leads the quorum no more":
 		c.processes[n].deposedAt = c.now()
-	case broker.LogIsCut:
+	case broker.TruncationEvent:
 		c.processes[n].truncatedAt = c.now()
 	case replica.Leader.String(), replica.Follower.String():
 		c.deadlines.roleChanges = append(c.deadlines.roleChanges, c.now())

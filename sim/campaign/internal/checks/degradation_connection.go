@@ -36,8 +36,8 @@ type connection struct {
 	heard kafka.Instant
 	// pending are the requests that await a response, oldest first.
 	pending []*call
-	// unanswered is the scope of the latest requests with acks=0, for which the next request waits.
-	unanswered scope
+	// withoutAcks is the scope of the latest requests with acks=0, for which the next request waits.
+	withoutAcks scope
 	// produced counts the bytes of the records sent.
 	produced int
 	// backlog counts the latest consecutive Produce requests that have timed out. The broker still
@@ -78,16 +78,16 @@ func (c *connection) Sent(request kmsg.Request, expectResponse bool) {
 		c.produced += recordBytes(produce)
 	}
 	c.closable = c.closable || !expectResponse || c.isRejected(request)
-	c.noteLogin(request)
+	c.noteAuthentication(request)
 	s := scopeOf(c.node, request)
 	if !expectResponse {
-		c.unanswered.controller = c.unanswered.controller || s.controller
-		c.unanswered.cluster = c.unanswered.cluster || s.cluster
+		c.withoutAcks.controller = c.withoutAcks.controller || s.controller
+		c.withoutAcks.cluster = c.withoutAcks.cluster || s.cluster
 		return
 	}
-	s.controller = s.controller || c.unanswered.controller
-	s.cluster = s.cluster || c.unanswered.cluster || c.produced >= windowBytesMin
-	c.unanswered = scope{}
+	s.controller = s.controller || c.withoutAcks.controller
+	s.cluster = s.cluster || c.withoutAcks.cluster || c.produced >= windowBytesMin
+	c.withoutAcks = scope{}
 	one := &call{conn: c, node: c.node.Index(), request: request, scope: s, sent: c.now()}
 	one.begin()
 	c.pending = append(c.pending, one)
@@ -248,7 +248,7 @@ func (one *call) lateness() string {
 		due += time.Duration(c.backlog) * backlogWork
 	}
 	if c.to == c.node.SecureAddress() {
-		due += failedLoginDelay
+		due += failedAuthenticationDelay
 	}
 	if took <= due {
 		return ""

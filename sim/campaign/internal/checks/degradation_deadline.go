@@ -28,8 +28,8 @@ const (
 	workPerPartition = 8
 	// timePerTurn is the highest sim.Config.TurnCost that a seed chooses.
 	timePerTurn = 31 * time.Microsecond
-	// failedLoginDelay is connection.failed.authentication.delay.ms.
-	failedLoginDelay = 100 * time.Millisecond
+	// failedAuthenticationDelay is connection.failed.authentication.delay.ms.
+	failedAuthenticationDelay = 100 * time.Millisecond
 	// initialDelayMax is the default of group.initial.rebalance.delay.ms, which runs only lower.
 	initialDelayMax = 3 * time.Second
 )

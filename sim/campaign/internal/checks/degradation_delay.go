@@ -33,7 +33,7 @@ func recovery(e disturbance.Entry, peers bool) time.Duration {
 		return retryTime
 	case peers && e.Kind&(disturbance.Down|disturbance.Shutdown) != 0:
 		return rejoinTime
-	case peers && e.Kind&(disturbance.Failures|disturbance.HalfOpen|disturbance.Cut) != 0:
+	case peers && e.Kind&(disturbance.Failures|disturbance.HalfOpen|disturbance.NetworkPartition) != 0:
 		return retryTime
 	case e.Kind&disturbance.Delays != 0:
 		return min(lasted, retryTime) // the backlog
@@ -54,7 +54,7 @@ func explained(found disturbance.Entries, from, to kafka.Instant, peers bool) di
 // links held data back. A request occupies its full size from its first byte on.
 func slowSenders(ledger *disturbance.Ledger, waits disturbance.Entries,
 	broker, nodes int) (found disturbance.Entries) {
-	const holding = disturbance.Delay | disturbance.Cut
+	const holding = disturbance.Delay | disturbance.NetworkPartition
 	for _, wait := range waits {
 		for sender := range nodes {
 			link := disturbance.Link(sender, broker)

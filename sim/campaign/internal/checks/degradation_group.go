@@ -68,8 +68,8 @@ type member struct {
 	// behindSince is when the member may have fallen behind the group, which starts its rebalance
 	// timeout. It is kafka.Never while the member is known to be at the group's epoch.
 	behindSince kafka.Instant
-	// unanswered counts the classic heartbeats that have no response and may still arrive.
-	unanswered int
+	// pendingHeartbeats counts the classic heartbeats that have no response and may still arrive.
+	pendingHeartbeats int
 }
 
 // message is the part of a membership request that matters here.
@@ -154,7 +154,7 @@ func (g *watchedGroup) sent(one *call) {
 		// In a consumer group, a classic member may have to rejoin within the same epoch: once a
 		// deferred assignment is computed, or another member releases its partitions. Its rebalance
 		// timeout then starts with the first heartbeat that fails.
-		if m.unanswered++; len(g.epochs) > 0 {
+		if m.pendingHeartbeats++; len(g.epochs) > 0 {
 			m.behindSince = min(m.behindSince, one.sent)
 		}
 	}
@@ -168,7 +168,7 @@ func (g *watchedGroup) received(one *call, response kmsg.Response) {
 		g.synced(one.node, one.request.(*kmsg.SyncGroupRequest).Generation, q.member)
 	}
 	if _, classic := response.(*kmsg.HeartbeatResponse); classic {
-		g.member(q.member).unanswered--
+		g.member(q.member).pendingHeartbeats--
 	}
 	ok, number := confirmation(response)
 	if !ok {
@@ -205,7 +205,7 @@ func (g *watchedGroup) received(one *call, response kmsg.Response) {
 		!slices.ContainsFunc(g.epochs, func(e epoch) bool { return e.number > number })
 	if current && one.sent > g.rebalancedAt && !overtaken && !m.regex {
 		m.behindSince = kafka.Never
-		if m.unanswered > 0 && len(g.epochs) > 0 {
+		if m.pendingHeartbeats > 0 && len(g.epochs) > 0 {
 			m.behindSince = one.sent // a delayed heartbeat may yet start the rebalance timeout
 		}
 	}

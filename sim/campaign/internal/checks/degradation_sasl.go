@@ -23,14 +23,14 @@ type saslSession struct {
 	end kafka.Instant
 }
 
-// precedesLogin reports whether a broker serves a request without authentication.
-func precedesLogin(request kmsg.Request) bool {
+// precedesAuthentication reports whether a broker serves a request without authentication.
+func precedesAuthentication(request kmsg.Request) bool {
 	key := kmsg.Key(request.Key())
 	return key == kmsg.ApiVersions || key == kmsg.SASLHandshake || key == kmsg.SASLAuthenticate
 }
 
-// noteLogin records a request that may start or end a session.
-func (c *connection) noteLogin(request kmsg.Request) {
+// noteAuthentication records a request that may start or end a session.
+func (c *connection) noteAuthentication(request kmsg.Request) {
 	switch q := request.(type) {
 	case *kmsg.SASLHandshakeRequest:
 		c.session = saslSession{usesSCRAM: strings.HasPrefix(q.Mechanism, "SCRAM")}
@@ -43,7 +43,7 @@ func (c *connection) noteLogin(request kmsg.Request) {
 
 // noteSession records what a response reveals about the session.
 func (c *connection) noteSession(one *call, response kmsg.Response) {
-	logsIn := func(other *call) bool { return precedesLogin(other.request) }
+	logsIn := func(other *call) bool { return precedesAuthentication(other.request) }
 	c.session.established = !logsIn(one) && !slices.ContainsFunc(c.pending, logsIn)
 	if r, ok := response.(*kmsg.SASLAuthenticateResponse); ok {
 		c.session.end = one.sent.Plus(timerOf(r.SessionLifetimeMillis))

@@ -29,7 +29,7 @@ func (n *derivedNode) checkShutdown() {
 			if p == nil || !slices.Contains(p.Replicas, n.ID) {
 				continue
 			}
-			n.reportUnlessDamaged(checkpointRule, l.Log.Dir(),
+			n.reportUnlessCorrupt(checkpointRule, l.Log.Dir(),
 				logaudit.CheckClosed(on, l.Log.Dir(), l.Log.LocalStartOffset()))
 			if !n.Had(disturbance.DiskFull|disturbance.NoDescriptors, l.since) {
 				n.checkWatermark(l)
@@ -59,7 +59,7 @@ func (n *derivedNode) checkWatermark(l *watchedLog) {
 		return
 	}
 	if got := storedWatermark(n.Disk(), l.Partition); got != want {
-		n.reportUnlessDamaged(checkpointRule, l.Log.Dir(),
+		n.reportUnlessCorrupt(checkpointRule, l.Log.Dir(),
 			fmt.Errorf("the high watermark is %+v, but its checkpoint is %+v", want, got))
 	}
 }

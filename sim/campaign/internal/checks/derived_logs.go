@@ -28,7 +28,7 @@ var (
 	unwritableIndex = exempt.New("unwritable-index")
 	// Exemption from V-Log: The indexes and checkpoints of a damaged replica may be wrong, because a
 	// broker rebuilds them only when it reads them. The replica may also be offline.
-	damagedFiles = exempt.New("damaged-files")
+	corruptFiles = exempt.New("damaged-files")
 )
 
 var errDirOffline = errors.New("the log directory is offline")
@@ -110,7 +110,7 @@ func (s *shard) checkLog(l *watchedLog) {
 	if err != nil && unwritableIndex.Excuses(s.Run, s.wasUnwritable(on)) {
 		err = l.files.CheckAborted(0)
 	}
-	s.reportUnlessDamaged(logRule, dir, err)
+	s.reportUnlessCorrupt(logRule, dir, err)
 	if max(l.checked.retention, l.checked.compaction) > s.latest {
 		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Log, l.Replica, logaudit.Sweeps{
 			Retention: l.checked.retention, Compaction: l.checked.compaction, Now: s.latest,
@@ -118,9 +118,9 @@ func (s *shard) checkLog(l *watchedLog) {
 	}
 }
 
-// reportUnlessDamaged is report for the files of a replica.
-func (n *derivedNode) reportUnlessDamaged(r derivedRule, dir string, err error) {
-	if err != nil && !damagedFiles.Excuses(n.Run, n.Damaged(dir)) {
+// reportUnlessCorrupt is report for the files of a replica.
+func (n *derivedNode) reportUnlessCorrupt(r derivedRule, dir string, err error) {
+	if err != nil && !corruptFiles.Excuses(n.Run, n.MayHaveLostData(dir)) {
 		n.report(r, dir, err)
 	}
 }
@@ -133,6 +133,6 @@ func (n *derivedNode) wasUnwritable(on *disk.Disk) bool {
 // checkOffline requires a fault behind a failure, which exempts its subject from most other rules.
 func (n *derivedNode) checkOffline(subject string, failure error) {
 	if failure != nil && !n.Had(disturbance.DiskError, n.booted) {
-		n.reportUnlessDamaged(offlineRule, subject, failure)
+		n.reportUnlessCorrupt(offlineRule, subject, failure)
 	}
 }

@@ -250,10 +250,10 @@ func (d *debt) checkOverdue() {
 // Settle runs the world until the current debts, and those that follow from them, have ended or are
 // overdue. It skips debts that are blocked, or whose timers have more than patience left. A run
 // would otherwise often end before a debt is overdue.
-func (o *Obligations) Settle(patience time.Duration) {
+func (o *Obligations) Settle(timeout time.Duration) {
 	w := o.run.World
 	// Lasting delays can stop the clock of a debt that is not blocked.
-	limit := w.Now().Plus(2*patience + settleRounds*(rejoinTime+debtSlack))
+	limit := w.Now().Plus(2*timeout + settleRounds*(rejoinTime+debtSlack))
 	if o.departedAt != kafka.Never {
 		limit = limit.Plus(departureTimeout)
 	}
@@ -266,15 +266,15 @@ func (o *Obligations) Settle(patience time.Duration) {
 		o.takeSurvey()
 		o.listsAll = false
 		began := w.Now()
-		for o.awaitsDebt(began, patience) && w.Now() < limit && w.Failure() == nil {
+		for o.awaitsDebt(began, timeout) && w.Now() < limit && w.Failure() == nil {
 			w.RunFor(surveyInterval)
 		}
 	}
 }
 
-func (o *Obligations) awaitsDebt(foundBy kafka.Instant, patience time.Duration) bool {
+func (o *Obligations) awaitsDebt(foundBy kafka.Instant, timeout time.Duration) bool {
 	for _, d := range o.debts {
-		isNear := d.timer-d.waited <= patience || d.timer == departureTimeout
+		isNear := d.timer-d.waited <= timeout || d.timer == departureTimeout
 		if d.found <= foundBy && !d.blocked && !d.isOverdue && isNear {
 			return true
 		}

@@ -25,13 +25,13 @@ func findElection(s *survey) {
 	}
 	for _, n := range s.nodes {
 		q := n.Quorum()
-		if q == nil || (s.leader != nil && !s.isCut(n, s.leader)) || !n.IsVoterFor(longest.Node) {
+		if q == nil || (s.leader != nil && !s.isPartitioned(n, s.leader)) || !n.IsVoterFor(longest.Node) {
 			continue
 		}
 		// A voter that still reaches the leader rejects pre-votes.
 		var voters []*surveyedNode
 		for _, v := range s.nodes {
-			isOrphan := s.leader == nil || s.isCut(v, s.leader)
+			isOrphan := s.leader == nil || s.isPartitioned(v, s.leader)
 			if isOrphan && v.IsVoterFor(longest.Node) && !s.mayAwaitRepair(v) &&
 				s.together(append(voters, v)...) < failed {
 				voters = append(voters, v)
@@ -72,7 +72,7 @@ func findOldMetadata(s *survey, n *surveyedNode) {
 const heartbeatTimeout = time.Second
 
 func findFencing(s *survey, n *surveyedNode) {
-	if s.decided == nil || (n.Up() && !s.isCut(n, s.leader)) {
+	if s.decided == nil || (n.Up() && !s.isPartitioned(n, s.leader)) {
 		return
 	}
 	if b := s.decided.Broker(n.ID); b != nil && !b.Fenced {

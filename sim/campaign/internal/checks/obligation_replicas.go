@@ -250,7 +250,7 @@ func findShrink(s *survey, leader, f *hostedReplica) {
 	}
 	lag := timerOf(leader.node.Quorum().Cluster.LagMs)
 	timer, link := backlogLags*lag+lag/2, "connected"
-	if s.isCut(leader.node, f.node) {
+	if s.isPartitioned(leader.node, f.node) {
 		timer, link = lag+lag/2, "cut off"
 	}
 	s.owe(leader.node, timer, s.withController(leader.node),

@@ -122,7 +122,7 @@ const (
 // last step of a run.
 func (o *Obligations) Finish() {
 	r := o.run
-	if r.World.Failure() != nil || r.Cluster.Any((*harness.Node).RefusesToStart) {
+	if r.World.Failure() != nil || r.Cluster.Any((*harness.Node).FailsToStart) {
 		return
 	}
 	for _, client := range clientsOf(r) {

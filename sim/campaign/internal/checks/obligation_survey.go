@@ -116,7 +116,7 @@ func (o *Obligations) newSurvey() *survey {
 		}
 	}
 	for _, n := range o.nodes {
-		s.hasAbsentNode = s.hasAbsentNode || !n.Up() || (s.leader != nil && s.isCut(n, s.leader))
+		s.hasAbsentNode = s.hasAbsentNode || !n.Up() || (s.leader != nil && s.isPartitioned(n, s.leader))
 		if !n.isServing() {
 			continue
 		}
@@ -230,7 +230,7 @@ func (s *survey) lostOn(subject disturbance.Subject) time.Duration {
 
 // lostTo is lostOn for some kinds of disturbances.
 func (s *survey) lostTo(kinds disturbance.Kind, subject disturbance.Subject) time.Duration {
-	const breaking = disturbance.Failures | disturbance.Cut | disturbance.HalfOpen
+	const breaking = disturbance.Failures | disturbance.NetworkPartition | disturbance.HalfOpen
 	from := s.previous.now
 	found := s.ledger.During(from.Plus(-lookback), s.now, kinds, subject)
 	lost := unless(len(found.During(from, s.now, breaking)) == 0)
@@ -281,11 +281,11 @@ func (s *survey) majorityAround(n *surveyedNode) time.Duration {
 	return lost[len(lost)/2]
 }
 
-// isCut reports whether the link between two nodes has been cut since the previous survey.
-func (s *survey) isCut(a, b *surveyedNode) bool {
+// isPartitioned reports whether the link between two nodes has been cut since the previous survey.
+func (s *survey) isPartitioned(a, b *surveyedNode) bool {
 	from := s.previous.now
-	cuts := s.ledger.During(from, s.now, disturbance.Cut, disturbance.Link(a.Index(), b.Index()))
-	return slices.ContainsFunc(cuts,
+	partitions := s.ledger.During(from, s.now, disturbance.NetworkPartition, disturbance.Link(a.Index(), b.Index()))
+	return slices.ContainsFunc(partitions,
 		func(e disturbance.Entry) bool { return e.From == from && e.To == s.now })
 }
 

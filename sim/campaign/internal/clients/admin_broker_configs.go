@@ -41,7 +41,7 @@ func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	}
 	request := harness.AlterConfig(harness.DrawVersion(op, 0, 1), kmsg.ConfigResourceTypeBroker,
 		at.broker, at.name, value)
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok || reply.Resources[0].ErrorCode != 0 {
 		a.defaults.inDoubt = true
 		if ok && harness.RejectsChange(kafka.ErrorCode(reply.Resources[0].ErrorCode)) {
@@ -69,7 +69,7 @@ func (a *admin) checkDefaults(t *task.Task, name, brokerID string) {
 		resource.ConfigNames = []string{name}
 		request.Resources = append(request.Resources, resource)
 	}
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

@@ -44,7 +44,7 @@ func (a *admin) rotateLeader(t *task.Task, op *chance.Stream) {
 			ListOffsetOn(a.Actor, t, next, k, kafka.LatestTimestamp, listWithEpoch) == nil; tries++ {
 			t.Yield()
 		}
-		broker.Answer(t, election, 0)
+		broker.Await(t, election, 0)
 	}
 }
 

@@ -72,7 +72,7 @@ func (a *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	request.SetVersion(harness.DrawVersion(op, 0, 2))
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}
@@ -179,7 +179,7 @@ func (a *admin) alterUnknownSetting(t *task.Task, op *chance.Stream) {
 	request := harness.AlterConfig(harness.DrawVersion(op, 0, 1), kmsg.ConfigResourceTypeBroker,
 		fmt.Sprint(o.broker), name, value)
 	o.settingState = isInDoubt
-	reply, ok := harness.Ask(t, broker, request)
+	reply, ok := harness.Request(t, broker, request)
 	if !ok {
 		return
 	}
@@ -199,7 +199,7 @@ func (a *admin) checkUnknownSetting(t *task.Task, broker *client.Conn, name stri
 	resource.ResourceName = fmt.Sprint(a.operator.broker)
 	resource.ConfigNames = []string{name}
 	request.Resources = append(request.Resources, resource)
-	reply, ok := harness.Ask(t, broker, request)
+	reply, ok := harness.Request(t, broker, request)
 	if !ok {
 		return
 	}

@@ -33,7 +33,7 @@ func (a *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 	id := target.Partition(partition)
 	before, known := a.Run.Ledger.Assigned[id]
 	a.Run.Ledger.Assigned[id] = nil
-	reply, ok := harness.Ask(t, broker, request)
+	reply, ok := harness.Request(t, broker, request)
 	if !ok {
 		return
 	}
@@ -86,7 +86,7 @@ func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	id := target.Partition(partition)
 	sent, known := a.Run.Ledger.Assigned[id]
 	a.Run.Ledger.Assigned[id] = nil // unknown until a response arrives
-	reply, ok := harness.Ask(t, broker, request)
+	reply, ok := harness.Request(t, broker, request)
 	if !ok {
 		return
 	}

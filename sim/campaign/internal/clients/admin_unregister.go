@@ -20,7 +20,7 @@ func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	}
 	a.unregistered = true // set first: the request may succeed without a response
 	a.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

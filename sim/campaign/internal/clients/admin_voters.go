@@ -70,7 +70,7 @@ func (a *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	// node's directory ID when that node registers or fetches.
 	known := a.Run.Healed && a.Run.Unregistered() == nil &&
 		a.Run.QuorumBlocker() == harness.Blocker{} && a.Run.AllVotersFetched()
-	if response, ok := harness.Ask(t, a.Client.Any(t), request); ok {
+	if response, ok := harness.Request(t, a.Client.Any(t), request); ok {
 		code := kafka.ErrorCode(response.ErrorCode)
 		a.operator.votersInLog = a.operator.votersInLog || code == kafka.None
 		a.Run.Sometimes(harness.KRaftVersionRaised, code == kafka.None)
@@ -92,7 +92,7 @@ func (a *admin) requestOtherLevel(t *task.Task, op *chance.Stream) {
 		MaxVersionLevel: level, UpgradeType: 3}}
 	mayBe, mustBe := level == 0 && !a.operator.votersInLog, level == 0 &&
 		!a.Run.Cluster.KRaftUpgradeRequested
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}
@@ -109,7 +109,7 @@ func (a *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 	request.SetVersion(2) // the first version with directory IDs
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok || reply.ErrorCode != 0 {
 		return nil
 	}

@@ -62,7 +62,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 	if a.Run.Ledger.MayBeStale {
 		called = 0
 	}
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

@@ -20,7 +20,7 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 		{"delete.retention.ms", shape.Forever}, {"message.timestamp.type", "LogAppendTime"}}))
 	settings = append(settings, s.Tier(name, nil)...)
 	q := harness.CreateTopic(name, partitions, s.ReplicationFactor(), settings...)
-	reply, ok := harness.Ask(t, a.Client.Any(t), q)
+	reply, ok := harness.Request(t, a.Client.Any(t), q)
 	if !ok || len(reply.Topics) != 1 {
 		return false
 	}
@@ -35,7 +35,7 @@ func FindTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) b
 	one := kmsg.NewMetadataRequestTopic()
 	one.Topic = &name
 	q.Topics = append(q.Topics, one)
-	reply, ok := harness.Ask(t, a.Client.Any(t), q)
+	reply, ok := harness.Request(t, a.Client.Any(t), q)
 	if !ok || len(reply.Topics) != 1 || reply.Topics[0].ErrorCode != 0 {
 		return false
 	}
@@ -54,6 +54,6 @@ func ConfigureTopic(a *harness.Actor, t *task.Task, name string, settings [][2]s
 	}
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Resources = append(q.Resources, resource)
-	reply, ok := harness.Ask(t, a.Client.Any(t), q)
+	reply, ok := harness.Request(t, a.Client.Any(t), q)
 	return ok && len(reply.Resources) == 1 && reply.Resources[0].ErrorCode == 0
 }

@@ -109,7 +109,7 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 	for _, k := range cursors {
 		AddFetch(request, k, 1<<20)
 	}
-	reply, ok := harness.Ask(t, conn, request)
+	reply, ok := harness.Request(t, conn, request)
 	if !ok {
 		return nil, 0
 	}

@@ -16,7 +16,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/model"
-	"odradek/sim/model/ask"
+	"odradek/sim/model/generate"
 )
 
 // The code in model_*.go sends random requests in every version to a single node, and compares each
@@ -36,7 +36,7 @@ type modelClient struct {
 	// loadsUntil is the deadline for a restarted broker's coordinators to finish loading.
 	loadsUntil kafka.Instant
 	apis       []wire.API
-	judge      *model.Judge
+	checker    *model.Checker
 	// prefixes counts the name prefixes used so far.
 	prefixes int
 	// conn is the last connection used. incarnation identifies the broker process at its other end.
@@ -52,11 +52,11 @@ type modelClient struct {
 	jumps int
 	// badBatches enables invalid batches.
 	badBatches bool
-	// sendsRare enables requests from ask.Rare.
+	// sendsRare enables requests from generate.Rare.
 	sendsRare bool
-	// sendsLimits enables requests from ask.Limits.
+	// sendsLimits enables requests from generate.Limits.
 	sendsLimits bool
-	// transacts enables requests from ask.Transactions.
+	// transacts enables requests from generate.Transactions.
 	transacts bool
 	// members holds a separate client per group member, since their requests block on each other.
 	members []*client.Client
@@ -82,7 +82,7 @@ func NewModelClient(a *harness.Actor) harness.Role {
 	e.sendsLimits = !a.Run.Shape.ModelRecordsOnly && limits.OneIn(3)
 	transactions := chance.New(a.Run.Shape.Seed, "transactional ids")
 	e.transacts = transactions.OneIn(2) || !a.Run.Shape.IsMixed()
-	e.judge = model.NewJudge(e.nextPrefix(), modelBroker(a.Run))
+	e.checker = model.NewChecker(e.nextPrefix(), modelBroker(a.Run))
 	return e
 }
 
@@ -137,7 +137,7 @@ func (c *modelClient) Step(t *task.Task, op *chance.Stream) {
 	for i, x := range exchanges {
 		_, produces := x.Request.(*kmsg.ProduceRequest)
 		x.Overlapped = produces && i+1 < count && exchanges[i+1].Request.Key() == x.Request.Key()
-		c.recordResponse(t, x, conn.Answer(t, calls[i], harness.RebalanceWait))
+		c.recordResponse(t, x, conn.Await(t, calls[i], harness.RebalanceWait))
 		c.checkResponse(x, conn)
 	}
 	c.resetIfAmbiguous()
@@ -145,8 +145,8 @@ func (c *modelClient) Step(t *task.Task, op *chance.Stream) {
 
 // resetIfAmbiguous switches to new names when the model has too many possible states.
 func (c *modelClient) resetIfAmbiguous() {
-	if c.judge.Lost() {
-		c.judge.Anew(c.nextPrefix())
+	if c.checker.Lost() {
+		c.checker.Reset(c.nextPrefix())
 	}
 	c.World.Trace.Sometimes(modelResetSite, c.prefixes > 1)
 }
@@ -166,7 +166,7 @@ func (c *modelClient) reportJumps() {
 		c.jumps++
 		c.observeClock(jump.From)
 		c.observeClock(jump.To)
-		c.report(c.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
+		c.report(c.checker.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
 	}
 }
 
@@ -190,7 +190,7 @@ const loadTimeout = 250 * time.Millisecond
 func (c *modelClient) reportRestart(now kafka.Instant) {
 	if current := c.Run.Cluster.Brokers[0].Incarnations(); current != c.incarnation {
 		if c.incarnation != 0 {
-			c.report(c.judge.Restarted(now, current-c.incarnation))
+			c.report(c.checker.Restarted(now, current-c.incarnation))
 			c.loadsUntil = now.Plus(loadTimeout)
 		}
 		c.incarnation = current
@@ -199,27 +199,27 @@ func (c *modelClient) reportRestart(now kafka.Instant) {
 
 // draw chooses one request of a step. Topics are created first if the other requests need them.
 func (c *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
-	state := c.judge.Some()
+	state := c.checker.Some()
 	one := op.ForkNumber("transactions", number)
 	if c.transacts && len(state.Topics) > 0 && one.OneIn(3) {
-		return ask.Transactions(&one, state)
+		return generate.Transactions(&one, state)
 	}
 	if limits := op.Fork("limits"); c.sendsLimits && limits.OneIn(16) {
-		return ask.Limits(&limits, state)
+		return generate.Limits(&limits, state)
 	}
 	if rare := op.Fork("rare"); c.sendsRare && rare.OneIn(4) {
-		return ask.Rare(&rare, state)
+		return generate.Rare(&rare, state)
 	}
 	if len(state.Topics) == 0 && !c.usesAPI(wire.KeyCreateTopics) {
-		return ask.Topics(op, state)
+		return generate.Topics(op, state)
 	}
-	request := ask.Request(op, state, &c.apis[op.Below(uint64(len(c.apis)))])
+	request := generate.Request(op, state, &c.apis[op.Below(uint64(len(c.apis)))])
 	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
 		produce.Acks = 1 // with acks=0 the model cannot know whether the batch survived a crash
 	}
 	if produce, is := request.(*kmsg.ProduceRequest); is && c.badBatches {
 		wrong := op.Fork("wrong batches")
-		ask.Spoil(&wrong, produce)
+		generate.Spoil(&wrong, produce)
 	}
 	return request
 }
@@ -255,10 +255,10 @@ func (c *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	if x.Seen == nil || mayPass && harness.IsTransient(x.Seen) ||
 		x.Called < c.loadsUntil && isLoading(x) ||
 		harness.HasError(x.Seen, kafka.ErrRequestTimedOut) { // which a slow disk can cause
-		c.report(c.judge.Unanswered(x))
+		c.report(c.checker.OnNoResponse(x))
 		return
 	}
-	c.report(c.judge.Answered(x))
+	c.report(c.checker.OnResponse(x))
 }
 
 // report reports a mismatch with the model.

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/model"
-	"odradek/sim/model/ask"
+	"odradek/sim/model/generate"
 )
 
 // One out of membersEvery steps sends concurrent requests from several group members.
@@ -18,7 +18,7 @@ const membersEvery = 4
 // stepMembers sends concurrent member requests on separate connections and waits for all
 // responses.
 func (c *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
-	requests := ask.Members(op, c.judge.Some())
+	requests := generate.Members(op, c.checker.Some())
 	conns := make([]*client.Conn, len(requests))
 	for i := range requests {
 		if i == len(c.members) {
@@ -34,14 +34,14 @@ func (c *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
 			continue
 		}
 		requested[i] = c.exchange(t, requests[i])
-		c.judge.Sent(requested[i])
+		c.checker.Sent(requested[i])
 		calls[i] = conn.Send(requests[i], true)
 	}
 	for i, x := range requested {
 		if x == nil {
 			continue
 		}
-		c.recordResponse(t, x, conns[i].Answer(t, calls[i], harness.RebalanceWait))
+		c.recordResponse(t, x, conns[i].Await(t, calls[i], harness.RebalanceWait))
 		c.checkResponse(x, conns[i])
 	}
 }

@@ -135,7 +135,7 @@ func (p *idempotentProducer) Finish(t *task.Task) {
 func (p *idempotentProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.SetVersion(harness.DrawVersion(op, 0, 5))
-	reply, ok := harness.Ask(t, p.Client.Any(t), request)
+	reply, ok := harness.Request(t, p.Client.Any(t), request)
 	if !ok || reply.ErrorCode != 0 {
 		return false
 	}

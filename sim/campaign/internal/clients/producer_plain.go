@@ -116,7 +116,7 @@ func (p *plainProducer) recordSends(call *client.Call, all []*plainBatch) {
 // await handles a response and returns the batches to retry.
 func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call,
 	all []*plainBatch) (retries []*plainBatch) {
-	response := conn.Answer(t, call, 0)
+	response := conn.Await(t, call, 0)
 	if response == nil {
 		for _, one := range all {
 			one.inDoubt = true

@@ -102,7 +102,7 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 	}
 	to, options := g.DrawBroker(op), g.Options()
 	for range 3 + op.Below(3) {
-		conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialPatience))
+		conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialTimeout))
 		if err != nil {
 			return
 		}
@@ -181,7 +181,7 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 		calls = append(calls, conns[i%len(conns)].Send(f.load.request(floodCost), true))
 	}
 	for i, call := range calls {
-		response := conns[i%len(conns)].Answer(t, call, 0)
+		response := conns[i%len(conns)].Await(t, call, 0)
 		if response == nil {
 			return false
 		}

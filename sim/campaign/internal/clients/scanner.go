@@ -88,7 +88,7 @@ func (s *Scanner) topicExists(t *task.Task, target *harness.Topic) bool {
 	one := kmsg.NewMetadataRequestTopic()
 	one.TopicID = target.ID
 	request.Topics = append(request.Topics, one)
-	reply, ok := harness.Ask(t, s.Client.Any(t), request)
+	reply, ok := harness.Request(t, s.Client.Any(t), request)
 	return ok && len(reply.Topics) == 1 && reply.Topics[0].ErrorCode == 0
 }
 

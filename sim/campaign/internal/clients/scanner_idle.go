@@ -52,7 +52,7 @@ func (s *Scanner) stayIdle(t *task.Task) {
 
 func (s *Scanner) dial(t *task.Task) *client.Conn {
 	conn, err := client.Dial(t, s.Options(), s.Run.Cluster.Brokers[0].Address(),
-		t.Now().Plus(client.DialPatience))
+		t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32,
 	for partition := range partitions {
 		AddFetch(request, &Cursor{Topic: s.Run.Ledger.Topics[0], Partition: partition}, 1)
 	}
-	reply, ok := harness.Ask(t, conn, request)
+	reply, ok := harness.Request(t, conn, request)
 	if !ok {
 		return 0, kafka.ErrNetworkException
 	}

@@ -27,7 +27,7 @@ const (
 // CheckLongPoll checks that an append wakes a waiting fetch promptly.
 func (s *Scanner) CheckLongPoll() {
 	r := s.Run
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.BitRot {
+	if r.World.Failure() != nil || r.Cluster.FailsToStart() || r.Shape.BitRot {
 		return
 	}
 	s.Inspect("the long poll completes", harness.StepTimeout, s.waitForRecords)
@@ -78,7 +78,7 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, re
 		return 0, false
 	}
 	written := t.Now()
-	response, ok := conn.Answer(t, waiting, 0).(*kmsg.FetchResponse)
+	response, ok := conn.Await(t, waiting, 0).(*kmsg.FetchResponse)
 	if !ok {
 		return 0, false
 	}

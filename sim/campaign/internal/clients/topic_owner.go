@@ -29,9 +29,9 @@ type TopicOwner struct {
 	Partitions int
 	// DiskImpaired is set while the leader may reject writes because of a full or stalled disk.
 	DiskImpaired bool
-	// Unanswered counts the requests of WriteBatch that got no response. The batches are not
+	// InDoubt counts the requests of WriteBatch that got no response. The batches are not
 	// idempotent, so the retry of each may have stored a duplicate.
-	Unanswered int
+	InDoubt int
 }
 
 // AddTopicOwner adds the client without creating its topic.
@@ -126,7 +126,7 @@ func (o *TopicOwner) NextBatch() batch.Batch {
 func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 	request := harness.ProduceOne(acks, o.Topic, 0, b)
 	for {
-		if response, ok := harness.Ask(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
+		if response, ok := harness.Request(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
 			switch code := kafka.ErrorCode(harness.ProduceResult(response, o.Topic, 0).ErrorCode); {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
@@ -137,7 +137,7 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 				return true
 			}
 		} else {
-			o.Unanswered++
+			o.InDoubt++
 		}
 		t.Sleep(client.RetryPause)
 	}

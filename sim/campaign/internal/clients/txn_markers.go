@@ -29,7 +29,7 @@ func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition
 	marker.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: transacted,
 		Partitions: []int32{partition}}}
 	q.Markers = append(q.Markers, marker)
-	reply, ok := harness.Ask(t, p.Client.Leader(t, p.shared.transactedPartition(partition)), q)
+	reply, ok := harness.Request(t, p.Client.Leader(t, p.shared.transactedPartition(partition)), q)
 	if ok && len(reply.Markers) == 1 && reply.Markers[0].Topics[0].Partitions[0].ErrorCode ==
 		int16(kafka.None) {
 		p.Violation("P-CoordinatorFenced", "A partition rejects the markers of a former coordinator.",

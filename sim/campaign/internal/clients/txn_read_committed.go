@@ -43,7 +43,7 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	p.Partition, p.FetchOffset, p.PartitionMaxBytes = int32(r.partition.Partition), r.offset, 1<<20
 	q.Topics = []kmsg.FetchRequestTopic{{Topic: r.topic,
 		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	reply, ok := harness.Ask(t, a.Client.Leader(t, r.partition), q)
+	reply, ok := harness.Request(t, a.Client.Leader(t, r.partition), q)
 	if !ok || len(reply.Topics) != 1 || reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return nil, false
 	}

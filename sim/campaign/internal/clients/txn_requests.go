@@ -18,7 +18,7 @@ func (p *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	b batch.Batch, old bool) kafka.ErrorCode {
 	q := p.produceRequest(op, topic, to, b, old)
 	code := p.retry(t, func() kafka.ErrorCode {
-		reply, ok := harness.Ask(t, p.Client.Leader(t, to), q)
+		reply, ok := harness.Request(t, p.Client.Leader(t, to), q)
 		if !ok || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}
@@ -46,7 +46,7 @@ func (p *txnProducer) produceRequest(op *chance.Stream, topic string, to kafka.T
 	if !old {
 		q.SetVersion(12)
 	}
-	q.TransactionID, q.Acks, q.TimeoutMillis = &p.id, -1, int32(client.Patience.Milliseconds())/2
+	q.TransactionID, q.Acks, q.TimeoutMillis = &p.id, -1, int32(client.RequestTimeout.Milliseconds())/2
 	part := kmsg.NewProduceRequestTopicPartition()
 	part.Partition, part.Records = int32(to.Partition), b
 	q.Topics = []kmsg.ProduceRequestTopic{{Topic: topic,

@@ -110,7 +110,7 @@ func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bo
 		q.Topics = append(q.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{
 			TopicID: f.shared.transactedID, Partitions: f.assigned})
 	}
-	reply, ok := harness.Ask(t, conn, q)
+	reply, ok := harness.Request(t, conn, q)
 	switch {
 	case !ok || epoch < 0:
 		return false // after a lost response or a leave, keep the old epoch and assignment (a zombie)

@@ -29,7 +29,7 @@ type verifier struct {
 // checkTransactions reads the committed data and checks it against the clients' history with
 // jepsen/check/transactions.
 func (v *verifier) checkTransactions(t *task.Task) {
-	if v.shared.transactedID == (kafka.TopicID{}) || v.Run.Cluster.RefusesToStart() {
+	if v.shared.transactedID == (kafka.TopicID{}) || v.Run.Cluster.FailsToStart() {
 		return
 	}
 	h := v.shared.history()
@@ -145,7 +145,7 @@ func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32
 	q.SetVersion(7)
 	q.Group, q.RequireStable = group, true
 	q.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: transacted, Partitions: []int32{partition}}}
-	reply, ok := harness.Ask(t, conn, q)
+	reply, ok := harness.Request(t, conn, q)
 	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 ||
 		reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, false
@@ -180,7 +180,7 @@ func (v *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartit
 	until kafka.Instant) int64 {
 	q := harness.ListOffsets(1, topic, int32(partition.Partition), kafka.LatestTimestamp)
 	for ; t.Now() < until; t.Sleep(harness.PollInterval) {
-		reply, ok := harness.Ask(t, v.Client.Leader(t, partition), q)
+		reply, ok := harness.Request(t, v.Client.Leader(t, partition), q)
 		if ok && len(reply.Topics) == 1 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
 			return reply.Topics[0].Partitions[0].Offset
 		}

@@ -49,7 +49,7 @@ func aimFaults(n *harness.Node, e harness.Event) {
 	switch e.Kind {
 	case broker.Appends:
 		if n.Run.Shape.Nodes < 2 {
-			n.HasNews() // lets a fault follow the append; in cluster runs the harness does this
+			n.HasUnreplicated() // lets a fault follow the append; in cluster runs the harness does this
 		}
 		if e.Subject == transacted || e.Subject == derived {
 			n.HasWritten()

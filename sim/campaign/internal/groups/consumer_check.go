@@ -57,8 +57,8 @@ func (w *Consumers) endOffsets(g *consumerGroup,
 func (w *Consumers) countCoverage() {
 	sometimes := w.run.Sometimes
 	h := &w.groupRecord.History
-	for i := range h.Asks {
-		code := h.Asks[i].Code
+	for i := range h.Requests {
+		code := h.Requests[i].Code
 		sometimes(harness.MemberExpired, code == kafka.ErrUnknownMemberID)
 		sometimes(harness.MemberFenced, code == kafka.ErrFencedMemberEpoch)
 		sometimes(harness.RebalanceInProgress, code == kafka.ErrRebalanceInProgress)

@@ -65,16 +65,16 @@ func (w *watcher) deleteUnused(t *task.Task) {
 // load retries OffsetFetch until it succeeds.
 func (w *watcher) load(t *task.Task, g *consumerGroup, began time.Duration) {
 	record := w.shared.groupRecord
-	l := groups.Load{Group: g.shape.ID, Began: began, Answered: -1,
+	l := groups.Load{Group: g.shape.ID, Began: began, Served: -1,
 		Bound: g.shape.SettleBound()}
 	observer := w.observer(g)
 	defer observer.Drop()
-	for l.Answered < 0 && record.Now() <= began+l.Bound {
+	for l.Served < 0 && record.Now() <= began+l.Bound {
 		op := w.next()
 		counts := w.listPartitions(t, &op, observer)
 		values, code := observer.Committed(t, &op, counts)
 		if len(counts) > 0 && values != nil {
-			l.Answered = record.Now()
+			l.Served = record.Now()
 			break
 		}
 		l.Code = code

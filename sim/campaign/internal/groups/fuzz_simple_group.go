@@ -132,7 +132,7 @@ func (f *fuzzer) fetchSimple(op *chance.Stream, topic *harness.Topic) kmsg.Reque
 // listGroups sends ListGroups to a broker that has just returned a coordinator error, and may be
 // about to become the coordinator.
 func (f *fuzzer) listGroups(t *task.Task, conn *client.Conn) {
-	list, ok := harness.Ask(t, conn, kmsg.NewPtrListGroupsRequest())
+	list, ok := harness.Request(t, conn, kmsg.NewPtrListGroupsRequest())
 	if ok && list.ErrorCode != 0 && !harness.IsNoCoordinator(kafka.ErrorCode(list.ErrorCode)) {
 		f.Fail("ListGroups returned %v", kafka.ErrorCode(list.ErrorCode))
 	}

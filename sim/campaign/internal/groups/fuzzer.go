@@ -166,7 +166,7 @@ func (f *fuzzer) receive(t *task.Task) {
 		}
 		call := s.call
 		s.call = nil
-		response := s.conn.Answer(t, call, 0)
+		response := s.conn.Await(t, call, 0)
 		if response == nil {
 			continue
 		}

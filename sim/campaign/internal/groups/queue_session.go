@@ -106,7 +106,7 @@ func (m *queueMember) send(t *task.Task, s *session, x *exchange) []int32 {
 			s.conn.Close()
 		}
 	}
-	response := s.conn.Answer(t, x.call, x.wait)
+	response := s.conn.Await(t, x.call, x.wait)
 	if response == nil {
 		m.lostOpen = m.lostOpen || s.epoch == 0
 		m.recordLost(s, x)

@@ -21,7 +21,7 @@ func (n *Node) onEvent(e cluster.Event) {
 			r.hurry()
 			n.recordTerm(e.Subject, kafka.Partition(e.A))
 		case broker.Appends:
-			n.HasNews()
+			n.HasUnreplicated()
 		}
 	}
 	for _, hook := range r.hooks.event {

@@ -88,9 +88,9 @@ func (c *Cluster) Node(id kafka.BrokerID) *Node {
 // Any reports whether holds is true for any node.
 func (c *Cluster) Any(holds func(n *Node) bool) bool { return slices.ContainsFunc(c.All, holds) }
 
-// RefusesToStart reports whether startup fails permanently: see Node.RefusesToStart.
-func (c *Cluster) RefusesToStart() bool {
-	return !c.Any(func(n *Node) bool { return !n.RefusesToStart() })
+// FailsToStart reports whether startup fails permanently: see Node.FailsToStart.
+func (c *Cluster) FailsToStart() bool {
+	return !c.Any(func(n *Node) bool { return !n.FailsToStart() })
 }
 
 // LossAllowed reports whether acknowledged records may have been lost undetectably: see

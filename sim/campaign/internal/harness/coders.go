@@ -21,6 +21,6 @@ func (r *Run) Codecs() *batch.Codecs { return &r.coders.codecs }
 var spareCoders = sync.Pool{New: func() any { return new(coders) }}
 
 func (c *coders) release() {
-	c.reader.Forget()
+	c.reader.Reset()
 	spareCoders.Put(c)
 }

@@ -15,9 +15,9 @@ import (
 // failedStartsMin is the number of failed startups after healing that count as a permanent failure.
 const failedStartsMin = 10
 
-// RefusesToStart reports whether startup fails permanently because essential data is corrupt or the
+// FailsToStart reports whether startup fails permanently because essential data is corrupt or the
 // journals are missing after a crash. A single node has no replica to repair from.
-func (n *Node) RefusesToStart() bool {
+func (n *Node) FailsToStart() bool {
 	if !n.Run.Healed || n.Up() || n.Incarnations() <= n.StartsAtHeal+failedStartsMin {
 		return false
 	}

@@ -66,5 +66,5 @@ func (n *Node) slowUntil() (until kafka.Instant) {
 
 // lackedReserve reports whether any disk has been without its reserved space since startup.
 func (n *Node) lackedReserve() bool {
-	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return !d.HadAside(n.booted) })
+	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return !d.HadReserve(n.booted) })
 }

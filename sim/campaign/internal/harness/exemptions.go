@@ -49,13 +49,13 @@ func (r *Run) MayBeCorrupt(id kafka.TopicPartition) bool {
 // HasRotted reports whether a single node may be unable to use a partition's directory.
 func (r *Run) HasRotted(dir string) bool {
 	on := r.Cluster.Brokers[0].DiskOf(dir)
-	return r.Shape.Nodes == 1 && (on.Garbled(dir) || (r.Shape.BitRot && on.Damaged(dir)))
+	return r.Shape.Nodes == 1 && (on.Garbled(dir) || (r.Shape.BitRot && on.IsCorrupt(dir)))
 }
 
-// Damaged reports whether the node may have lost stored data of a replica. It may discover that at
+// MayHaveLostData reports whether the node may have lost stored data of a replica. It may discover that at
 // any later time.
-func (n *Node) Damaged(dir string) bool {
-	isHit := func(d *disk.Disk) bool { return d.Damaged(dir) }
+func (n *Node) MayHaveLostData(dir string) bool {
+	isHit := func(d *disk.Disk) bool { return d.IsCorrupt(dir) }
 	return n.LostLogDir || slices.ContainsFunc(n.Disks(), isHit)
 }
 

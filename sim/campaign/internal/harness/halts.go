@@ -48,7 +48,7 @@ func (n *Node) explainsHalt(reason error) bool {
 // count grew, and a new journal needs more than the reserved space. A lack of file descriptors may
 // make any startup fail; a real node then retries.
 func (n *Node) onHalt(reason error) {
-	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
+	starts := errors.Is(reason, journal.ErrNoSpace) || n.lackedReserve() ||
 		(errors.Is(reason, env.ErrNoDescriptors) && !n.Serves())
 	// The cleanup after a rejected write may meet an I/O error, which is reported together with it. A
 	// failed journal also wraps ErrIO, so the disk must really have returned one.

@@ -73,7 +73,7 @@ func (c *Cluster) newNode(r *Run, id kafka.BrokerID,
 func (n *Node) onBoot(w *env.World) {
 	if w.Shards.Self() == 0 {
 		n.booted = n.Run.World.Now()
-		w.Trace.Sometimes(RecoveriesInterrupted, n.CutShort() >= 5)
+		w.Trace.Sometimes(RecoveriesInterrupted, n.FailedStarts() >= 5)
 		n.noteLogDirs()
 		n.detectUnsealedCorruption()
 	}

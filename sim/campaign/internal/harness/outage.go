@@ -14,15 +14,15 @@ const (
 	outageOneIn = 2
 	// outageOnset is how long the clients get to notice the fault.
 	outageOnset = 500 * time.Millisecond
-	// outagePatience covers the default session timeout and quorum fetch timeout.
-	outagePatience = 3 * time.Second
+	// outageTimeout covers the default session timeout and quorum fetch timeout.
+	outageTimeout = 3 * time.Second
 	// outageRestartMax bounds the wait for a restart, which fails if the quorum has no majority.
 	outageRestartMax = 6 * time.Second
 )
 
 // RunOutage stops the random faults, and takes one node or link away until settle returns. In some
 // runs another node then restarts. Heal must follow.
-func (r *Run) RunOutage(settle func(patience time.Duration)) {
+func (r *Run) RunOutage(settle func(timeout time.Duration)) {
 	if r.World.Failure() != nil {
 		return // keep the failure at the end of the story
 	}
@@ -53,7 +53,7 @@ func (r *Run) RunOutage(settle func(patience time.Duration)) {
 		r.WithFaults(func() { r.Isolate(absent) }, fault.NetworkPartition)
 		defer r.Reconnect(absent)
 	case 1:
-		r.WithFaults(func() { r.World.Cut(nodes[0].Node.Node, nodes[1].Node.Node) }, fault.NetworkCut)
+		r.WithFaults(func() { r.World.PartitionLink(nodes[0].Node.Node, nodes[1].Node.Node) }, fault.LinkPartition)
 	case 2:
 		r.keepDown(absent, absent.Kill, fault.NodeKill)
 		defer absent.ComeBack()
@@ -62,7 +62,7 @@ func (r *Run) RunOutage(settle func(patience time.Duration)) {
 		defer absent.ComeBack()
 	}
 	r.World.RunFor(outageOnset)
-	settle(outagePatience)
+	settle(outageTimeout)
 	mayRestart := r.World.Failure() == nil && r.Shape.Allows(fault.NodeTerminate)
 	if draw.OneIn(2) || !mayRestart || !other.StartsWithout(absent) {
 		return
@@ -72,7 +72,7 @@ func (r *Run) RunOutage(settle func(patience time.Duration)) {
 	r.World.RunWhile(r.World.Now().Plus(outageRestartMax),
 		func() bool { return other.Incarnations() == process || len(other.Shards()) == 0 })
 	r.World.RunFor(outageOnset)
-	settle(outagePatience)
+	settle(outageTimeout)
 }
 
 // keepDown ends a node's process until ComeBack, unless that kind of fault is disabled.

@@ -47,7 +47,7 @@ const (
 	slowdown     = 10
 	slowPauseMax = 60 * time.Millisecond
 	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One out of longTimeoutOneIn
-	// connections keeps the default timeout, client.Patience, and so receives the late responses of a
+	// connections keeps the default timeout, client.RequestTimeout, and so receives the late responses of a
 	// deposed leader.
 	shortDialTimeout    = 50 * time.Millisecond
 	shortRequestTimeout = 350 * time.Millisecond
@@ -240,7 +240,7 @@ func (a *Actor) timeouts() func() (dial, request time.Duration) {
 		if a.ShortTimeouts && !draw.OneIn(longTimeoutOneIn) {
 			return shortDialTimeout, shortRequestTimeout
 		}
-		return shortDialTimeout, client.Patience
+		return shortDialTimeout, client.RequestTimeout
 	}
 }
 

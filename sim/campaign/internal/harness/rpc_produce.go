@@ -29,7 +29,7 @@ type Produce struct {
 func NewProduce(acks int16) *Produce {
 	p := &Produce{ProduceRequest: kmsg.NewProduceRequest(), versionMin: ProduceVersionMin}
 	p.Acks = acks
-	p.TimeoutMillis = int32(client.Patience.Milliseconds()) / 2
+	p.TimeoutMillis = int32(client.RequestTimeout.Milliseconds()) / 2
 	return p
 }
 

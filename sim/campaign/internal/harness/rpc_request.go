@@ -40,8 +40,8 @@ type typedRequest[R any] interface {
 	RequestWith(context.Context, kmsg.Requestor) (R, error)
 }
 
-// Ask is like Call, but returns the response with its own type. ok is false if there is none.
-func Ask[R any](t *task.Task, conn *client.Conn, request typedRequest[R]) (reply R, ok bool) {
+// Request is like Call, but returns the response with its own type. ok is false if there is none.
+func Request[R any](t *task.Task, conn *client.Conn, request typedRequest[R]) (reply R, ok bool) {
 	_, response := Call(t, conn, request)
 	reply, ok = response.(R)
 	return reply, ok

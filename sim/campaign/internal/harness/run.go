@@ -148,18 +148,18 @@ func (r *Run) AwaitSlowDisks() {
 func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	until := r.World.Now().Plus(limit)
 	r.World.RunWhile(until, func() bool {
-		return !holds() && !r.Cluster.RefusesToStart() && !r.Cluster.Any((*Node).crashLoops)
+		return !holds() && !r.Cluster.FailsToStart() && !r.Cluster.Any((*Node).crashLoops)
 	})
 	for _, n := range r.Cluster.All {
 		if n.crashLoops() && r.World.Failure() == nil {
 			n.Violation("no-crash-loop", "After the faults end, a broker starts and keeps running.",
 				"the broker is in a crash loop: %v", n.LastWord())
 		}
-		if n.RefusesToStart() {
+		if n.FailsToStart() {
 			n.KeepDown()
 		}
 	}
-	if r.World.Failure() != nil || holds() || r.Cluster.RefusesToStart() {
+	if r.World.Failure() != nil || holds() || r.Cluster.FailsToStart() {
 		return
 	}
 	r.World.Fail("world", fmt.Sprintf("timed out after %v waiting until %s", limit, what))

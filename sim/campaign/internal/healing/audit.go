@@ -182,8 +182,8 @@ func (a audit) hasSpace(id kafka.BrokerID, bytes, percent int64) bool {
 // reports reports whether the status has an obstacle, for the named partition if there is one.
 func (a audit) reports(kind protocol.ObstacleKind, name string) bool {
 	return slices.ContainsFunc(a.status.Obstacles, func(o protocol.Obstacle) bool {
-		isCut := o.PartitionCount > len(o.Partitions)
-		return o.Kind == kind && (name == "" || isCut || slices.Contains(o.Partitions, name))
+		isPartial := o.PartitionCount > len(o.Partitions)
+		return o.Kind == kind && (name == "" || isPartial || slices.Contains(o.Partitions, name))
 	})
 }
 

@@ -55,6 +55,6 @@ func (o *operator) growBallast(t *task.Task) {
 func (o *operator) writeBallast(t *task.Task, topic *harness.Topic, partition int32) bool {
 	b := o.BuildBatch(client.Shape{Records: 1, ValueBytes: ballastBatchBytes})
 	request := harness.ProduceOne(check.AcksAll, topic, partition, b)
-	reply, ok := harness.Ask(t, o.Client.Leader(t, topic.Partition(partition)), request)
+	reply, ok := harness.Request(t, o.Client.Leader(t, topic.Partition(partition)), request)
 	return ok && harness.ProduceResult(reply, topic, partition).ErrorCode == 0
 }

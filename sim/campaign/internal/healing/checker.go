@@ -153,7 +153,7 @@ func (c *checker) observe(d harness.Decision) {
 			change{c, d, was, now}.check()
 		}
 	}
-	c.forgetLosses(d.After)
+	c.dropLosses(d.After)
 }
 
 // checkAdded checks that a topic's new partition has the replication factor of its first one.
@@ -175,7 +175,7 @@ func (c change) check() {
 	m, isOwned := runningMove(c.After, c.now.id)
 	switch {
 	case isOwned && (!wasOwned || m.Source != old.Source || m.Target != old.Target):
-		c.tell("healer", "moves", "from broker %d to %d for %s: %s", m.Source, m.Target, m.Reason,
+		c.narrate("healer", "moves", "from broker %d to %d for %s: %s", m.Source, m.Target, m.Reason,
 			m.Detail)
 		c.run.Sometimes(siteLocal, m.IsLocal())
 		c.moves++
@@ -192,17 +192,17 @@ func (c change) check() {
 			return
 		}
 		if !isOwned {
-			c.tell("healer", "ends the move of", "on %v", c.now.Replicas)
+			c.narrate("healer", "ends the move of", "on %v", c.now.Replicas)
 		}
 	case c.attributeToOperator():
-		c.tell("operator", "assigns", "to %v", c.now.goal())
+		c.narrate("operator", "assigns", "to %v", c.now.goal())
 		c.run.Sometimes(siteOverruled, wasOwned)
 		return
 	case wasOwned && sameSet(c.now.Replicas, c.was.origin()):
-		c.tell("healer", "cancels the move of", "to broker %d", old.Target)
+		c.narrate("healer", "cancels the move of", "to broker %d", old.Target)
 		c.run.Sometimes(siteCancelled, true)
 	case sameSet(c.now.goal(), c.was.goal()):
-		c.tell("healer", "reorders", "to %v", c.now.goal())
+		c.narrate("healer", "reorders", "to %v", c.now.goal())
 		c.checkStart(ledger.Move{Reason: placement.ForLeaders})
 	default:
 		c.checkRedundancy()
@@ -211,8 +211,8 @@ func (c change) check() {
 	c.checkRedundancy()
 }
 
-// tell adds a change to the run's story.
-func (c change) tell(who, verb, format string, args ...any) {
+// narrate adds a change to the run's story.
+func (c change) narrate(who, verb, format string, args ...any) {
 	c.run.Note(who, verb, c.was.String()+" "+fmt.Sprintf(format, args...))
 }
 

@@ -93,7 +93,7 @@ func (w *Workload) readStatus(t *task.Task) *protocol.Status {
 	q := &kmsg.DescribeQuorumRequest{Version: 2, Topics: []kmsg.DescribeQuorumRequestTopic{{
 		Topic: kafka.MetadataTopic, Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}}
 	protocol.RequestStatus(q)
-	if reply, ok := harness.Ask(t, w.inspector.Client.Any(t), q); ok {
+	if reply, ok := harness.Request(t, w.inspector.Client.Any(t), q); ok {
 		return protocol.ReadStatus(reply)
 	}
 	return nil

@@ -98,7 +98,7 @@ func (o *operator) alter(t *task.Task, p partition, replicas []kafka.BrokerID) {
 	}
 	q := harness.Reassignment(0, p.topic, int32(p.id.Partition), ids)
 	sent := o.checker.orders.send(p.id, replicas)
-	reply, ok := harness.Ask(t, o.Client.Any(t), q)
+	reply, ok := harness.Request(t, o.Client.Any(t), q)
 	if ok && reply.ErrorCode == 0 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
 		o.checker.orders.confirm(sent)
 	}
@@ -109,7 +109,7 @@ func (o *operator) unpin(t *task.Task, _ *chance.Stream) {
 	q.TimeoutMillis = harness.AdminTimeoutMillis
 	protocol.MarkUnpin(q)
 	o.checker.orders.unpinsInFlight++
-	if reply, ok := harness.Ask(t, o.Client.Any(t), q); ok && reply.ErrorCode == 0 {
+	if reply, ok := harness.Request(t, o.Client.Any(t), q); ok && reply.ErrorCode == 0 {
 		o.checker.orders.confirmUnpin()
 	}
 }

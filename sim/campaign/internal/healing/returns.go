@@ -41,8 +41,8 @@ func (c change) noteLoss(m ledger.Move) {
 	c.losses[c.now.id] = l
 }
 
-// forgetLosses ends the expectations that a decision has made obsolete.
-func (c *checker) forgetLosses(img *image.Image) {
+// dropLosses ends the expectations that a decision has made obsolete.
+func (c *checker) dropLosses(img *image.Image) {
 	for p := range partitions(img) {
 		l, known := c.losses[p.id]
 		switch {

@@ -18,7 +18,7 @@ import (
 // fakeControllerAddress is the address on which the fake controller listens.
 const fakeControllerAddress env.Address = "fake-controller:9093"
 
-// fakeController sends an invalid response to every request. It implements env.Door.
+// fakeController sends an invalid response to every request. It implements env.ConnHandler.
 type fakeController struct{ draw chance.Stream }
 
 // AddFakeController adds the fake controller if the run's shape has Traits.FakeController set.
@@ -26,22 +26,22 @@ func AddFakeController(r *harness.Run) {
 	if !r.Shape.Traits.FakeController {
 		return
 	}
-	door := &fakeController{chance.New(r.Shape.Seed, "fake-controller")}
+	handler := &fakeController{chance.New(r.Shape.Seed, "fake-controller")}
 	r.World.AddClient("fake-controller", func(w *env.World) {
 		options := env.Options{FrameBytesMax: 1 << 20, UnsentBytesMax: 1 << 20}
-		if _, err := w.Network.Listen(fakeControllerAddress, options, door); err != nil {
+		if _, err := w.Network.Listen(fakeControllerAddress, options, handler); err != nil {
 			r.World.Fail("fake-controller", err.Error())
 		}
 	})
 }
 
-// Opened implements env.Door.
+// Opened implements env.ConnHandler.
 func (f *fakeController) Opened(env.Conn) {}
 
-// Closed implements env.Door.
+// Closed implements env.ConnHandler.
 func (f *fakeController) Closed(env.Conn, error) {}
 
-// Received implements env.Door.
+// Received implements env.ConnHandler.
 func (f *fakeController) Received(c env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	key, version := binary.BigEndian.Uint16(frame.Payload), binary.BigEndian.Uint16(frame.Payload[2:])

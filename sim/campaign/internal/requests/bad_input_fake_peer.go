@@ -49,7 +49,7 @@ func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	}
 	incarnation, epoch, ready := n.Incarnations(), quorumEpoch(n), n.Up() && n.Serves()
 	led := leadsQuorum(n)
-	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}
@@ -71,7 +71,7 @@ func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 
 // checkAPIVersions checks that the controller listener advertises both client and inter-node APIs.
 func (f *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
-	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}

@@ -31,7 +31,7 @@ func NewFrameFuzzer(a *harness.Actor) harness.Role {
 func (f *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	options := f.Options()
 	options.Complain = func(string) {} // the response to garbage need not parse
-	conn, err := client.Dial(t, options, f.DrawBroker(op), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, options, f.DrawBroker(op), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}

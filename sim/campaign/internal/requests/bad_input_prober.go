@@ -115,7 +115,7 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	own, _ := wire.Lookup(request.Key())
 	request.SetVersion(harness.DrawVersion(op, own.Max+1, own.Max+9))
-	reply, ok := harness.Ask(t, p.Client.Any(t), request)
+	reply, ok := harness.Request(t, p.Client.Any(t), request)
 	if ok && (kafka.ErrorCode(reply.ErrorCode) != kafka.ErrUnsupportedVersion ||
 		len(reply.ApiKeys) == 0 || reply.ApiKeys[0].MaxVersion != own.Max) {
 		p.Fail("unsupported ApiVersions v%d returned %+v", request.Version, reply)
@@ -188,7 +188,7 @@ func findString(response kmsg.Response, match func(string) bool) string {
 // expectClose sends a malformed request with a correct length prefix and expects a disconnect.
 func expectClose(a *harness.Actor, t *task.Task, to env.Address, request kmsg.Request, frame []byte,
 	fault string) {
-	conn, err := client.Dial(t, a.Options(), to, t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, a.Options(), to, t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}

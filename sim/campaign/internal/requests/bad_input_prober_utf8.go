@@ -74,7 +74,7 @@ func (p *prober) sendWithClientID(t *task.Task, name string, request kmsg.Reques
 	options := p.Options()
 	options.ClientID = name
 	conn, err := client.Dial(t, options, p.Run.Cluster.Brokers[0].Address(),
-		t.Now().Plus(client.DialPatience))
+		t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}

@@ -104,7 +104,7 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 	call := conn.Send(c.drawChange(op), true)
 	c.work(t, op, c.drawNode(op))
 	committed := false
-	switch r := conn.Answer(t, call, 0).(type) {
+	switch r := conn.Await(t, call, 0).(type) {
 	case *kmsg.CreateACLsResponse:
 		committed = r.Results[0].ErrorCode == 0
 	case *kmsg.DeleteACLsResponse:
@@ -118,7 +118,7 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 	c.history.committed(c.Run.Cluster.Brokers)
 	// A node that shuts down or times out may respond without having applied the change, so its
 	// response counts only if neither happened.
-	if !through.WasStopped(incarnation) && t.Now().Since(sent) < 5*client.Patience {
+	if !through.WasStopped(incarnation) && t.Now().Since(sent) < 5*client.RequestTimeout {
 		c.history.appliedAt(through)
 	}
 	c.work(t, op, through)
@@ -171,9 +171,9 @@ func (c *aclClient) connect(t *task.Task, to env.Address) *client.Conn {
 	if conn := c.conns[to]; conn != nil && conn.Err() == nil {
 		return conn
 	}
-	options, login := c.Options(), PlainLogin(restrictedUser(c.user))
-	options.LoginAt = func(env.Address) *config.Login { return &login }
-	conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialPatience))
+	options, login := c.Options(), PlainCredentials(restrictedUser(c.user))
+	options.CredentialsAt = func(env.Address) *config.Login { return &login }
+	conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return nil
 	}

@@ -157,7 +157,7 @@ func (p *aclProbe) alter(t *task.Task, _ *chance.Stream) {
 
 // alterInEnvelope acts as a node that forwards the user's request without having authorized it.
 func (p *aclProbe) alterInEnvelope(t *task.Task, _ *chance.Stream) {
-	conn, err := client.Dial(t, p.Options(), p.node.PeersAddress(), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, p.Options(), p.node.PeersAddress(), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return
 	}

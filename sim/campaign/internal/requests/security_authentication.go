@@ -96,7 +96,7 @@ func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	user, mechanism := c.freshUser(), sasl.SCRAM(1+op.Below(2))
 	as := config.Login{Mechanism: mechanism.String(), User: user, Password: freshPassword}
-	admin := c.mustLogIn(t, PlainLogin(nodeUser), false)
+	admin := c.mustLogIn(t, PlainCredentials(nodeUser), false)
 	alters := func(q kmsg.Request) bool {
 		_, response := harness.Call(t, admin, q)
 		reply, ok := response.(*kmsg.AlterUserSCRAMCredentialsResponse)
@@ -113,17 +113,17 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	if late == nil {
 		return
 	}
-	login, before, deleted := late.Login(t, as), int(op.Below(3)), false
-	ask := login.Ask
-	login.Ask = func(q kmsg.Request) (kmsg.Response, error) {
+	login, before, deleted := late.SASL(t, as), int(op.Below(3)), false
+	request := login.Request
+	login.Request = func(q kmsg.Request) (kmsg.Response, error) {
 		if before--; before == -1 {
 			deleted = alters(&kmsg.AlterUserSCRAMCredentialsRequest{
 				Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{
 					{Name: user, Mechanism: int8(mechanism)}}})
 		}
-		return ask(q)
+		return request(q)
 	}
-	if _, err := login.LogIn(); err == nil && deleted {
+	if _, err := login.Authenticate(); err == nil && deleted {
 		ruleValidCredential.fail(c.Actor, "%s authenticated after being deleted", user)
 	}
 	if deleted {
@@ -137,7 +137,7 @@ var expiredToken = exempt.New("expired-token")
 
 // expireToken creates a delegation token, authenticates with it and removes it.
 func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
-	owner := c.mustLogIn(t, PlainLogin("alice"), false)
+	owner := c.mustLogIn(t, PlainCredentials("alice"), false)
 	create := &kmsg.CreateDelegationTokenRequest{Version: harness.DrawVersion(op, 1, 3)}
 	created := c.Run.World.Now()
 	_, response := harness.Call(t, owner, create)
@@ -176,18 +176,18 @@ const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":90
 
 func (c *authClient) sendBadToken(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
-		c.mustReject(t, bearerLogin("forger", goodClaims), false, "a token signed with the wrong key")
+		c.mustReject(t, bearerCredentials("forger", goodClaims), false, "a token signed with the wrong key")
 		return
 	}
 	edits := [][2]string{{"9000000000", "2"}, {"exp", "x"}, {"issuer", "x"}, {"brokers", "x"}}
 	edit := edits[op.Below(uint64(len(edits)))]
 	claims := strings.Replace(goodClaims, edit[0], edit[1], 1)
-	c.mustReject(t, bearerLogin("issuer", claims), false, "the claims "+claims)
+	c.mustReject(t, bearerCredentials("issuer", claims), false, "the claims "+claims)
 }
 
 // outliveSession waits for a session to expire, then sends a request or re-authenticates.
 func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
-	conn := c.mustLogIn(t, bearerLogin("issuer", goodClaims), false)
+	conn := c.mustLogIn(t, bearerCredentials("issuer", goodClaims), false)
 	if conn == nil {
 		return
 	}
@@ -198,8 +198,8 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 		return
 	}
 	user := []string{"bob", "eve"}[op.Below(2)]
-	_, err := conn.Login(t, bearerLogin("issuer", strings.Replace(goodClaims, "bob", user,
-		1))).LogIn()
+	_, err := conn.SASL(t, bearerCredentials("issuer", strings.Replace(goodClaims, "bob", user,
+		1))).Authenticate()
 	if !errors.Is(err, client.ErrGone) && (err == nil) != (user == "bob") {
 		ruleValidCredential.fail(c.Actor, "bob's connection re-authenticates as %s: %v", user, err)
 	}
@@ -218,7 +218,7 @@ func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *cli
 }
 
 func (c *authClient) mustReject(t *task.Task, as config.Login, byToken bool, what string) {
-	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRefused) &&
+	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRejected) &&
 		!errors.Is(err, client.ErrGone) {
 		ruleValidCredential.fail(c.Actor, "authentication with %s was not rejected", what)
 	}
@@ -236,15 +236,15 @@ func (c *authClient) logIn(t *task.Task, as config.Login, byToken bool) (*client
 	if conn == nil {
 		return nil, client.ErrGone
 	}
-	login := conn.Login(t, as)
+	login := conn.SASL(t, as)
 	login.ByToken = byToken
-	_, err := login.LogIn()
+	_, err := login.Authenticate()
 	return conn, err
 }
 
 // connect opens a connection that lasts for the operation, or returns nil.
 func (c *authClient) connect(t *task.Task) *client.Conn {
-	conn, err := client.Dial(t, c.Options(), c.node.SecureAddress(), t.Now().Plus(client.Patience))
+	conn, err := client.Dial(t, c.Options(), c.node.SecureAddress(), t.Now().Plus(client.RequestTimeout))
 	if err == nil {
 		c.conns = append(c.conns, conn)
 	}

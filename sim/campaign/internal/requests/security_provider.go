@@ -163,7 +163,7 @@ func (c *tokenCache) present(to env.Address, left time.Duration) env.Authenticat
 			receiver = n
 		}
 	}
-	token := bearerLogin("issuer", fmt.Sprintf(
+	token := bearerCredentials("issuer", fmt.Sprintf(
 		`{"sub":%q,"iss":"issuer","aud":"brokers","iat":1,"exp":%d}`, nodeUser,
 		(int64(receiver.Wall())+left.Milliseconds())/1000+1)).Password
 	return env.Authentication{First: []byte("n,,\x01auth=Bearer " + token + "\x01\x01"),

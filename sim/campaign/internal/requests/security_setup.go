@@ -48,7 +48,7 @@ func AddSecurity(r *harness.Run) {
 	}
 	r.Ledger.Ignore(func(name string) bool { return name == guarded })
 	r.OnOptions(func(_ *harness.Actor, o *client.Options) {
-		o.LoginAt = func(to env.Address) *config.Login { return loginAt(r, to) }
+		o.CredentialsAt = func(to env.Address) *config.Login { return credentialsAt(r, to) }
 	})
 	if r.Shape.Traits.NodeTokens {
 		provideTokens(r)
@@ -62,8 +62,8 @@ func AddSecurity(r *harness.Run) {
 
 func passwordOf(user string) string { return user + "-secret" }
 
-// PlainLogin returns the credentials of a user of a secured run.
-func PlainLogin(user string) config.Login {
+// PlainCredentials returns the credentials of a user of a secured run.
+func PlainCredentials(user string) config.Login {
 	return config.Login{Mechanism: config.MechanismPlain, User: user, Password: passwordOf(user)}
 }
 
@@ -123,22 +123,22 @@ func security(s *shape.Shape) server.Security {
 		SigningKeys: func(_, _ string) *sasl.Keys { return keys }, Kerberos: ticketAcceptor{}}
 }
 
-// loginAt implements client.Options.LoginAt. It returns the nodes' credentials if the address is a
+// credentialsAt implements client.Options.CredentialsAt. It returns the nodes' credentials if the address is a
 // controller listener that requires SASL, and nil otherwise.
-func loginAt(r *harness.Run, to env.Address) *config.Login {
+func credentialsAt(r *harness.Run, to env.Address) *config.Login {
 	forClients := func(n *harness.Node) bool { return to == n.Address() || to == n.SecureAddress() }
 	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {
 		return nil
 	}
-	return new(PlainLogin(nodeUser))
+	return new(PlainCredentials(nodeUser))
 }
 
 func signingKey(owner string) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32s", owner))
 }
 
-// bearerLogin returns credentials with a signed token for the given claims.
-func bearerLogin(signer, claims string) config.Login {
+// bearerCredentials returns credentials with a signed token for the given claims.
+func bearerCredentials(signer, claims string) config.Login {
 	encode := base64.RawURLEncoding.EncodeToString
 	token := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(claims))
 	return config.Login{Mechanism: config.MechanismOAuthBearer,

@@ -122,9 +122,9 @@ func (s *sender) connect(t *task.Task, via route) *client.Conn {
 		options.ClientID = "__admin_client" // may produce to internal topics
 	}
 	if via.user != "" {
-		options.LoginAt = func(env.Address) *config.Login { return new(PlainLogin(via.user)) }
+		options.CredentialsAt = func(env.Address) *config.Login { return new(PlainCredentials(via.user)) }
 	}
-	conn, err := client.Dial(t, options, via.to, t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, options, via.to, t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		t.Sleep(harness.PollInterval)
 		return nil

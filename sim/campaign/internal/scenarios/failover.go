@@ -78,7 +78,7 @@ func FailOver(r *harness.Run, checker *invariants.Checker) {
 func (f *failover) heal() {
 	w := f.Run.World
 	for _, pair := range [][2]*harness.Node{{f.a, f.b}, {f.b, f.c}, {f.c, f.a}} {
-		w.Mend(pair[0].Node.Node, pair[1].Node.Node)
+		w.RepairLink(pair[0].Node.Node, pair[1].Node.Node)
 		w.Slow(pair[0].Node.Node, pair[1].Node.Node, 0)
 		pair[0].ComeBack()
 	}
@@ -154,7 +154,9 @@ func (f *failover) partition() *image.Partition {
 	return f.Run.Commits.LatestImage().Partition(f.Topic.Partition(0))
 }
 
-func (f *failover) cut(x, y *harness.Node) { f.Run.World.Cut(x.Node.Node, y.Node.Node) }
+func (f *failover) partitionLink(x, y *harness.Node) {
+	f.Run.World.PartitionLink(x.Node.Node, y.Node.Node)
+}
 
 // slow sets the latency between two nodes to slowLatency.
 func (f *failover) slow(x, y *harness.Node) {

@@ -14,10 +14,10 @@ func (f *failover) cases() []func() {
 		return func() { f.Run.WithFaults(play, kinds...) }
 	}
 	return []func(){
-		with(f.leadInTurn, fault.NetworkCut),
+		with(f.leadInTurn, fault.LinkPartition),
 		with(f.respondLate, fault.NodeKill, fault.NetworkSlowLink),
-		with(f.joinEarly, fault.NodeKill, fault.NetworkSlowLink, fault.NetworkCut),
-		with(f.readDivergent, fault.NodeKill, fault.NetworkCut),
+		with(f.joinEarly, fault.NodeKill, fault.NetworkSlowLink, fault.LinkPartition),
+		with(f.readDivergent, fault.NodeKill, fault.LinkPartition),
 		with(f.reassignWhileDown, fault.NodeKill),
 		with(f.loseEligibleLog, fault.NodeKill, fault.DiskBitRot),
 	}
@@ -27,9 +27,9 @@ func (f *failover) cases() []func() {
 // diverge several times. Source: KIP-279, KAFKA-10706.
 func (f *failover) leadInTurn() {
 	nodes := []*harness.Node{f.a, f.b, f.c}
-	f.cut(f.a, f.b)
-	f.cut(f.b, f.c)
-	f.cut(f.c, f.a)
+	f.partitionLink(f.a, f.b)
+	f.partitionLink(f.b, f.c)
+	f.partitionLink(f.c, f.a)
 	at := uint64(0)
 	for left := 2 + f.draw.Below(3); left > 0; left-- {
 		f.writeTo(nodes[at], f.draw.Below(3))
@@ -70,7 +70,7 @@ func (f *failover) joinEarly() {
 	f.writeTo(f.a, 1)
 	f.Run.Within(stepTimeout,
 		func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
-	f.cut(f.a, f.b)
+	f.partitionLink(f.a, f.b)
 	if f.elect(f.b) {
 		f.slow(f.b, f.c)
 		f.c.ComeBack()
@@ -82,8 +82,8 @@ func (f *failover) joinEarly() {
 // committed other records. The consumer of node a fetches before that node truncates its log.
 // Source: KAFKA-14704.
 func (f *failover) readDivergent() {
-	f.cut(f.a, f.b)
-	f.cut(f.a, f.c)
+	f.partitionLink(f.a, f.b)
+	f.partitionLink(f.a, f.c)
 	f.writeTo(f.a, 1+f.draw.Below(2))
 	f.takeDown(f.a)
 	f.commit()

@@ -23,7 +23,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 	leader := r.QuorumLeader()
 	third := r.Cluster.All[slices.IndexFunc(r.Cluster.All,
 		func(other *harness.Node) bool { return other != n && other != leader })]
-	r.World.Cut(leader.Node.Node, n.Node.Node)
+	r.World.PartitionLink(leader.Node.Node, n.Node.Node)
 	if within(func() bool { return n.IsVoterFor(third) }) && r.QuorumLeader() == leader &&
 		len(third.Quorum().Voters()) == 3 {
 		r.Isolate(leader)
@@ -36,5 +36,5 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 		}
 		r.Reconnect(leader)
 	}
-	r.World.Mend(leader.Node.Node, n.Node.Node)
+	r.World.RepairLink(leader.Node.Node, n.Node.Node)
 }

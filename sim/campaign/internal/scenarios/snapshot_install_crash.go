@@ -88,7 +88,7 @@ func appendUncommitted(r *harness.Run, n *harness.Node) {
 	a.Do("a topic is asked for", func(t *task.Task) {
 		request := harness.CreateTopic(uncommittedTopic, uncommittedPartitions, 1)
 		request.TimeoutMillis = uncommittedTimeoutMillis
-		conn, err := client.Dial(t, a.Options(), n.Address(), t.Now().Plus(client.DialPatience))
+		conn, err := client.Dial(t, a.Options(), n.Address(), t.Now().Plus(client.DialTimeout))
 		if err == nil {
 			conn.Call(t, request)
 			conn.Close()
@@ -99,13 +99,13 @@ func appendUncommitted(r *harness.Run, n *harness.Node) {
 // losePowerAtReset cuts the power if the node, after its restart, resets its log (creates a new
 // segment) before joining the quorum. before is the node's incarnation count before that restart.
 func losePowerAtReset(r *harness.Run, n *harness.Node, before int) {
-	cuts := false
+	partitions := false
 	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,
-		func() { cuts = true })
+		func() { partitions = true })
 	r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool {
-		return !cuts && (n.Incarnations() == before || n.Quorum() == nil)
+		return !partitions && (n.Incarnations() == before || n.Quorum() == nil)
 	})
-	if n.Disk().DropAims(); cuts {
+	if n.Disk().DropAims(); partitions {
 		r.World.Plan().During(n.PowerLoss)
 	}
 }

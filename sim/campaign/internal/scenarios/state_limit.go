@@ -78,7 +78,7 @@ func (l *StateLimit) operate(t *task.Task) {
 // set changes the cluster's limit, or deletes it if value is nil, and reports success.
 func (l *StateLimit) set(t *task.Task, value *string) bool {
 	request := harness.AlterConfig(0, kmsg.ConfigResourceTypeBroker, "", stateLimitSetting, value)
-	reply, ok := harness.Ask(t, l.actor.Client.Any(t), request)
+	reply, ok := harness.Request(t, l.actor.Client.Any(t), request)
 	return ok && reply.Resources[0].ErrorCode == 0
 }
 

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// damageTimeout is how long a broker may take to report a damaged object.
-	damageTimeout = 10 * time.Second
+	// corruptionTimeout is how long a broker may take to report a damaged object.
+	corruptionTimeout = 10 * time.Second
 	// isolatedRestartMax is less than any timeout of a request to the store.
 	isolatedRestartMax = 8 * time.Second
 )
@@ -64,9 +64,9 @@ func (g *tieredTopic) fetch(t *task.Task, at kafka.Offset) *kmsg.FetchResponseTo
 	return nil
 }
 
-// DamageBucket loses or corrupts a remote segment. Its offsets must fail with an error that does
+// CorruptBucket loses or corrupts a remote segment. Its offsets must fail with an error that does
 // not reset consumers, later offsets must stay readable, and a repaired object must be read again.
-func DamageBucket(r *harness.Run) {
+func CorruptBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged bucket")
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
 	g := newTieredTopic(r, "damaged", false, n)
@@ -78,9 +78,9 @@ func DamageBucket(r *harness.Run) {
 	var originals [][]byte
 	for _, key := range keys {
 		data := r.Bucket.Peek(key)
-		damaged := bytes.Clone(data)
-		damaged[draw.Below(uint64(len(data)))] ^= 4
-		r.Bucket.Tamper(key, [][]byte{nil, damaged, data[:len(data)/2]}[draw.Below(3)])
+		corrupted := bytes.Clone(data)
+		corrupted[draw.Below(uint64(len(data)))] ^= 4
+		r.Bucket.Tamper(key, [][]byte{nil, corrupted, data[:len(data)/2]}[draw.Below(3)])
 		originals = append(originals, data)
 	}
 	g.Do("the damaged segment is read", g.expectError)
@@ -97,7 +97,7 @@ func DamageBucket(r *harness.Run) {
 
 func (g *tieredTopic) expectError(t *task.Task) {
 	const expected = "A damaged object gives an error, never a reset or records."
-	for until := t.Now().Plus(damageTimeout); t.Now() < until; t.Sleep(client.RetryPause) {
+	for until := t.Now().Plus(corruptionTimeout); t.Now() < until; t.Sleep(client.RetryPause) {
 		part := g.fetch(t, 0)
 		if part == nil {
 			continue
@@ -111,7 +111,7 @@ func (g *tieredTopic) expectError(t *task.Task) {
 			return
 		}
 	}
-	g.Run.Violation("O-Content", expected, g.Name, "Fetch returned no error for %v", damageTimeout)
+	g.Run.Violation("O-Content", expected, g.Name, "Fetch returned no error for %v", corruptionTimeout)
 }
 
 // IsolateBucket makes the store fail or hang. Writes, local reads and a restart must be unaffected.
@@ -167,7 +167,7 @@ func ElectOverBucket(r *harness.Run) {
 		r.AwaitSlowDisks()
 		return
 	}
-	r.World.Cut(a.Node.Node, b.Node.Node)
+	r.World.PartitionLink(a.Node.Node, b.Node.Node)
 	g.Do("a record for the leader only", func(t *task.Task) {
 		one := g.NextBatch()
 		g.WriteBatch(t, one, 1)
@@ -176,7 +176,7 @@ func ElectOverBucket(r *harness.Run) {
 	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
 	if t := r.NewestImage().Topic(g.Topic.Name); t == nil || t.Partition(0).Leader != a.ID ||
 		t.Partition(0).LeaderEpoch != 0 {
-		r.World.Mend(a.Node.Node, b.Node.Node)
+		r.World.RepairLink(a.Node.Node, b.Node.Node)
 		g.Close()
 		return
 	}

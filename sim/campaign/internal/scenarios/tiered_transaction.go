@@ -35,11 +35,11 @@ func (g *tieredTopic) loseMarker(a, b *harness.Node, draw *chance.Stream) {
 			end = r.Bucket.Begin(simobjects.Outage{Node: a.Name(), Writes: true, Err: env.ErrThrottled})
 		}
 	})
-	r.World.Cut(a.Node.Node, b.Node.Node)
+	r.World.PartitionLink(a.Node.Node, b.Node.Node)
 	e.endTransaction(commit)
 	if r.World.RunFor(time.Second); leader.Log.LogEndOffset() == at+1 { // b is the coordinator
 		end = func() {}
-		r.World.Mend(a.Node.Node, b.Node.Node)
+		r.World.RepairLink(a.Node.Node, b.Node.Node)
 		return
 	}
 	r.Await("the transaction is uploaded", harness.StepTimeout, func() bool { return end != nil })
@@ -53,7 +53,7 @@ func (g *tieredTopic) loseMarker(a, b *harness.Node, draw *chance.Stream) {
 		}
 		r.Sometimes("campaign: a marker is recovered from the bucket", true)
 	}
-	r.World.Mend(a.Node.Node, b.Node.Node)
+	r.World.RepairLink(a.Node.Node, b.Node.Node)
 	if a.ComeBack(); end != nil {
 		end()
 	}
@@ -71,7 +71,7 @@ func (g *tieredTopic) electAfterKill(a, b *harness.Node) {
 // marker fetches the transaction marker at an offset, which must be stable.
 func (g *tieredTopic) marker(at kafka.Offset) (found bool, kind batch.ControlType) {
 	g.Do("the marker is read", func(t *task.Task) {
-		for until := t.Now().Plus(damageTimeout); !found && t.Now() < until; t.Sleep(client.RetryPause) {
+		for until := t.Now().Plus(corruptionTimeout); !found && t.Now() < until; t.Sleep(client.RetryPause) {
 			if part := g.fetch(t, at); part != nil && kafka.Offset(part.LastStableOffset) > at {
 				if b, _, err := batch.Next(part.RecordBatches); err == nil && b.IsControl() {
 					_, kind, found = batch.ReadEnd(b)

@@ -161,7 +161,7 @@ func (c *checker) record(key, value []byte) batch.Batch {
 func (c *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopicPartition {
 	request := harness.ProduceOne(check.AcksAll, c.Topic, 0, b)
 	for ; ; t.Sleep(client.RetryPause) {
-		if response, ok := harness.Ask(t, c.Client.Leader(t, c.Topic.Partition(0)), request); ok {
+		if response, ok := harness.Request(t, c.Client.Leader(t, c.Topic.Partition(0)), request); ok {
 			part := harness.ProduceResult(response, c.Topic, 0)
 			if !harness.IsTransientInCluster(kafka.ErrorCode(part.ErrorCode)) {
 				return part

@@ -130,7 +130,7 @@ func (c *checker) alter(t *task.Task, through *harness.Node, kind kmsg.ConfigRes
 	resource, name string, value *string) {
 	request := harness.AlterConfig(0, kind, resource, name, value)
 	c.within(t, "T-SettingApplies", harness.LatencyMax, "a change of "+name+" succeeds", func() bool {
-		reply, ok := harness.Ask(t, c.Client.Broker(t, through.ID), request)
+		reply, ok := harness.Request(t, c.Client.Broker(t, through.ID), request)
 		return ok && reply.Resources[0].ErrorCode == 0
 	})
 }

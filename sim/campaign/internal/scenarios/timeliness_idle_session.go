@@ -43,7 +43,7 @@ func (c *checker) openIdleSession(t *task.Task, conn *client.Conn,
 	end kafka.Offset) *kmsg.FetchRequest {
 	next := c.fetchRequest(end)
 	for next.SessionEpoch = 0; next.SessionEpoch < fetchesUntilIdle; next.SessionEpoch++ {
-		reply, ok := harness.Ask(t, conn, next)
+		reply, ok := harness.Request(t, conn, next)
 		if !ok || reply.SessionID == 0 {
 			return nil
 		}
@@ -61,14 +61,14 @@ func (c *checker) missesRecord(t *task.Task, conn *client.Conn, fetch *kmsg.Fetc
 		produce := harness.ProduceOne(check.AcksAll, c.Topic, 0, c.record(nil, nil))
 		written := conn.Send(produce, true)
 		call = conn.Send(fetch, true)
-		conn.Answer(t, written, 0)
+		conn.Await(t, written, 0)
 	} else {
 		fetch.MinBytes, fetch.MaxWaitMillis = 1, 2000
 		call = conn.Send(fetch, true)
 		c.write(t, c.record(nil, nil))
 	}
 	due := t.Now()
-	reply, ok := conn.Answer(t, call, 0).(*kmsg.FetchResponse)
+	reply, ok := conn.Await(t, call, 0).(*kmsg.FetchResponse)
 	if !ok {
 		return false // the connection has closed
 	}

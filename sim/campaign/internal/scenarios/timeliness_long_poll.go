@@ -52,7 +52,7 @@ func (c *checker) checkLongPoll(t *task.Task) {
 			due = t.Now()
 		}
 		due = max(due, t.Now())
-		conn.Answer(t, call, 0)
+		conn.Await(t, call, 0)
 		late := t.Now().Since(due)
 		if (early || late < 0 || late > longPollSlack) && c.Run.SteadyFor(t.Now().Since(sent)) {
 			c.violates("T-ResponseDue", "a fetch at %s waits %v for %d batches; with %d written it "+

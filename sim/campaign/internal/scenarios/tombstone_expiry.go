@@ -159,14 +159,14 @@ func (e *expiry) startInGap() {
 	e.write(e.newKey())
 	e.Run.AwaitReplicas()
 	gap := e.checker.CommittedEnd(e.Topic.Partition(0)) + 2
-	e.cut(e.a, e.b)
-	e.cut(e.a, e.c)
+	e.partitionLink(e.a, e.b)
+	e.partitionLink(e.a, e.c)
 	for range overwrites - 1 + e.draw.Below(3) {
 		e.writeUncommitted(e.a)
 	}
 	e.takeDown(e.a)
-	e.Run.World.Mend(e.a.Node.Node, e.b.Node.Node)
-	e.Run.World.Mend(e.a.Node.Node, e.c.Node.Node)
+	e.Run.World.RepairLink(e.a.Node.Node, e.b.Node.Node)
+	e.Run.World.RepairLink(e.a.Node.Node, e.c.Node.Node)
 	if isr := e.partition().ISR; len(isr) == 1 && isr[0] == e.a.ID {
 		e.a.ComeBack() // with a very short lag limit, b and c have left the ISR and cannot take over
 		return

@@ -58,7 +58,7 @@ func ElectUncleanly(r *harness.Run) {
 	g.Do("the topic is made", func(t *task.Task) { g.Create(t, !byRequest, 1, a, b) })
 	g.Do("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
-	r.World.Cut(a.Node.Node, b.Node.Node)
+	r.World.PartitionLink(a.Node.Node, b.Node.Node)
 	g.Do("records that will be lost", func(t *task.Task) { g.write(t, 1+int(draw.Below(2)), false) })
 	deletes := draw.OneIn(2)
 	if deletes {
@@ -74,7 +74,7 @@ func ElectUncleanly(r *harness.Run) {
 		}
 		g.replaceLeader(a, b, byRequest, 1+int(draw.Below(3)))
 	} else {
-		r.World.Mend(a.Node.Node, b.Node.Node)
+		r.World.RepairLink(a.Node.Node, b.Node.Node)
 	}
 	g.Close()
 }
@@ -91,7 +91,7 @@ func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batc
 	}
 	u.Await("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
 	u.Do("other records", func(t *task.Task) { u.write(t, batches, true) })
-	r.World.Mend(a.Node.Node, b.Node.Node)
+	r.World.RepairLink(a.Node.Node, b.Node.Node)
 	a.ComeBack()
 	if again := u.awaitReturn(a, b); again && !byRequest {
 		return // a second unclean election has lost b's records, which the topic allows
@@ -189,9 +189,9 @@ func (u *uncleanElection) elect(t *task.Task) {
 // for each unanswered request.
 func (u *uncleanElection) read(t *task.Task) {
 	var found []string
-	repeats := u.Unanswered
+	repeats := u.InDoubt
 	for k := (&clients.Cursor{Topic: u.Topic, Offset: u.from}); len(found) < len(u.kept); {
-		reply, ok := harness.Ask(t, u.Client.Leader(t, u.Topic.Partition(0)), clients.NewFetch(k))
+		reply, ok := harness.Request(t, u.Client.Leader(t, u.Topic.Partition(0)), clients.NewFetch(k))
 		if !ok || reply.ErrorCode != 0 || clients.FetchResult(reply, k).ErrorCode != 0 {
 			t.Sleep(client.RetryPause)
 			continue

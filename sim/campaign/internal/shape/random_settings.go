@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/statetopic"
 	"odradek/sim/chance"
-	"odradek/sim/model/ask"
+	"odradek/sim/model/generate"
 )
 
 // Some runs set randomly chosen node and topic settings to random valid values, so new settings are
@@ -60,7 +60,7 @@ func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without 
 			continue
 		}
 		// skip an empty value, which would delete the setting
-		if value := ask.Value(draw, d); value != "" {
+		if value := generate.Value(draw, d); value != "" {
 			drawn = append(drawn, config.Entry{Name: d.Name, Value: value})
 		}
 	}

@@ -122,7 +122,7 @@ func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafk
 	request := clients.NewFetch(&clients.Cursor{Topic: &harness.Topic{ID: id.Topic},
 		Partition: int32(id.Partition), Offset: at})
 	request.Topics[0].Partitions[0].PartitionMaxBytes = 1
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 {
 		return ""
 	}

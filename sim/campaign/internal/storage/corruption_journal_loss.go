@@ -72,7 +72,7 @@ func LoseJournal(n *harness.Node) bool {
 
 // CheckJournalLoss fails the run if a node that crashed has started without its journal.
 func CheckJournalLoss(n *harness.Node) {
-	if n.JournalRemoved && n.Run.Shape.Shutdown != shape.CleanShutdown && !n.RefusesToStart() {
+	if n.JournalRemoved && n.Run.Shape.Shutdown != shape.CleanShutdown && !n.FailsToStart() {
 		n.Fail("the node started without its required journals")
 	}
 }

@@ -262,7 +262,7 @@ func send(o *clients.TopicOwner, acks int16) kafka.ErrorCode {
 	code := kafka.ErrNetworkException
 	o.Do("a batch is sent", func(t *task.Task) {
 		request := harness.ProduceOne(acks, o.Topic, 0, o.NextBatch())
-		if reply, ok := harness.Ask(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
+		if reply, ok := harness.Request(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
 			code = kafka.ErrorCode(harness.ProduceResult(reply, o.Topic, 0).ErrorCode)
 		}
 	})

@@ -49,14 +49,14 @@ func (w *LostWrites) operate() {
 func (w *LostWrites) replaceDisk() {
 	r, n := w.run, w.victim
 	if n.Serves() || n.Up() || n.LastWord() == nil ||
-		min(n.CutShort(), n.Incarnations()-n.StartsAtHeal) < failedStartsMin {
+		min(n.FailedStarts(), n.Incarnations()-n.StartsAtHeal) < failedStartsMin {
 		return
 	}
 	n.KeepDown()
 	if !w.isStandalone() && (r.QuorumLeader() == nil || !w.votersHaveMetadata()) {
 		return
 	}
-	if !w.justifiesRefusal(n.LastWord()) {
+	if !w.justifiesFailedStart(n.LastWord()) {
 		n.Violation("IL-StartsAfterLostWrites", "Only a corrupt journal or meta.properties, a log "+
 			"that cannot be replayed, or the loss of both the saved States and a checkpoint keeps a node "+
 			"from starting.", "it exits with: %v", n.LastWord())
@@ -102,7 +102,7 @@ func (w *LostWrites) restoreOfflineLogs() {
 	for _, shard := range w.victim.Shards() {
 		for _, own := range shard.Replicas() {
 			failed := own.Log.Failed()
-			if w.isStandalone() && !w.restored && failed != nil && w.justifiesRefusal(failed) {
+			if w.isStandalone() && !w.restored && failed != nil && w.justifiesFailedStart(failed) {
 				w.restored = true
 				w.victim.TakeDown()
 				w.restoreBackup()
@@ -142,8 +142,8 @@ func (w *LostWrites) isWholeISR(isr []kafka.BrokerID) bool {
 	return slices.Equal(isr, []kafka.BrokerID{w.victim.ID})
 }
 
-// justifiesRefusal reports whether a startup error is about a file that a fault has hit.
-func (w *LostWrites) justifiesRefusal(reason error) bool {
+// justifiesFailedStart reports whether a startup error is about a file that a fault has hit.
+func (w *LostWrites) justifiesFailedStart(reason error) bool {
 	return slices.ContainsFunc(w.victim.Disk().BadBlocks(), func(b disk.BadBlock) bool {
 		switch {
 		case errors.Is(reason, journal.ErrCorrupt), errors.Is(reason, journal.ErrMissing):

@@ -83,7 +83,7 @@ func (w *LostWrites) chooseTwin() *twin {
 // next scrub accepts the batches that it finds there. A second misdirected write in between is
 // undetectable, so the workload aims none at such a segment.
 func (w *LostWrites) noteTruncation(n *harness.Node, e harness.Event) {
-	if n != w.victim || e.Kind != broker.LogIsCut {
+	if n != w.victim || e.Kind != broker.TruncationEvent {
 		return
 	}
 	for _, b := range n.Disk().BadBlocks() {

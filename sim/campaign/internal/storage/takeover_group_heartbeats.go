@@ -42,7 +42,7 @@ func (r *reader) heartbeatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.SetVersion(harness.DrawVersion(op, 0, 4))
 	q.Group, q.MemberID, q.Generation = g.id, id, g.members.epoch
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.ErrorCode) {
 		return false
 	}
@@ -79,7 +79,7 @@ func (r *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGrou
 		q.Topics = m.owned()
 	}
 	began := t.Now()
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.ErrorCode) {
 		m.unsettled = true // if responses are lost, the member may miss epoch changes and be fenced
 		return
@@ -178,7 +178,7 @@ func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		protocol := kmsg.NewJoinGroupRequestProtocol()
 		protocol.Name = "range"
 		q.Protocols = append(q.Protocols, protocol)
-		reply, ok := harness.Ask(t, r.Client.Any(t), q)
+		reply, ok := harness.Request(t, r.Client.Any(t), q)
 		if !ok {
 			return
 		}
@@ -189,7 +189,7 @@ func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		q.Group, q.MemberID, q.RebalanceTimeoutMillis = g.id, "a-member", 1000
 		q.SubscribedTopicNames = []string{takenPrefix}
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-		reply, ok := harness.Ask(t, r.Client.Any(t), q)
+		reply, ok := harness.Request(t, r.Client.Any(t), q)
 		if !ok {
 			return
 		}
@@ -205,7 +205,7 @@ func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 func (r *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Groups = []string{g.id}
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}

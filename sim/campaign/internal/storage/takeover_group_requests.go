@@ -85,7 +85,7 @@ func (r *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 		}
 	}
 	q.Groups = append(q.Groups, one)
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok {
 		return false
 	}
@@ -173,7 +173,7 @@ func (r *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	g.commits = append(g.commits, commit)
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}
@@ -205,7 +205,7 @@ func (g *kafkaGroup) otherType() string {
 func (r *reader) listGroups(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.SetVersion(harness.DrawVersion(op, 0, 5))
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.ErrorCode) {
 		return
 	}
@@ -235,7 +235,7 @@ func (r *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	deletable := !g.hasMembers() || r.mayBeEmpty(t, g)
 	g.members.unsettled = g.members.unsettled || g.otherType() != ""
 	g.mayBeDeleted = g.mayBeDeleted || deletable
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.Groups[0].ErrorCode) {
 		return
 	}
@@ -280,7 +280,7 @@ func (r *reader) deleteTopic(t *task.Task) {
 	q.SetVersion(4)
 	q.TopicNames, q.TimeoutMillis = []string{k.deleted.topic}, 1000
 	k.mayBeGone = true
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if ok && reply.Topics[0].ErrorCode == 0 && !r.Run.Shape.MayLoseRecords() {
 		k.goneIn = r.Run.Cluster.Brokers[0].Incarnations()
 	}

@@ -261,7 +261,7 @@ func (r *reader) electAllPreferred(t *task.Task) {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.SetVersion(2)
 	q.TimeoutMillis = harness.AdminTimeoutMillis
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}
@@ -310,7 +310,7 @@ func (r *reader) checkPartitions(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(9)
 	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(shape.LostBrokersTopic)}}
-	reply, ok := harness.Ask(t, r.Client.Any(t), q)
+	reply, ok := harness.Request(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}

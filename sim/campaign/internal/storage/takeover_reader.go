@@ -62,7 +62,7 @@ func (r *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka
 	k := &clients.Cursor{Topic: &harness.Topic{Name: name, ID: id.Topic},
 		Partition: int32(id.Partition), Offset: offset}
 	clients.AddFetch(request, k, clients.DrawPartitionBytes(op))
-	reply, ok := harness.Ask(t, r.Client.Leader(t, id), request)
+	reply, ok := harness.Request(t, r.Client.Leader(t, id), request)
 	if !ok {
 		return request, nil
 	}
@@ -136,7 +136,7 @@ func (r *reader) readAllLogs(t *task.Task, op *chance.Stream) {
 // checkOpenWarning checks that the broker warns of open transactions, which block consumers.
 func (r *reader) checkOpenWarning(l *kafkaLog) {
 	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
-		!r.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
+		!r.Run.Cluster.Brokers[0].HasNotice("topic "+l.topic+" has open transactions") {
 		r.Fail("%s-%d has an open transaction, but no warning was logged", l.topic, l.id.Partition)
 	}
 }
@@ -164,7 +164,7 @@ func (r *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 		}
 		request.Markers = append(request.Markers, marker)
 		x.state = mayHaveEnded
-		reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
+		reply, ok := harness.Request(t, r.Client.Leader(t, l.id), request)
 		if !ok {
 			return
 		}
@@ -183,7 +183,7 @@ func (r *reader) checkProducers(t *task.Task, l *kafkaLog) {
 	topic := kmsg.NewDescribeProducersRequestTopic()
 	topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
 	request.Topics = append(request.Topics, topic)
-	reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
+	reply, ok := harness.Request(t, r.Client.Leader(t, l.id), request)
 	if !ok {
 		return
 	}
@@ -219,7 +219,7 @@ func (r *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = int32(l.id.Partition), -1, int32(epoch)
 	topic.Partitions = append(topic.Partitions, one)
 	request.Topics = append(request.Topics, topic)
-	reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
+	reply, ok := harness.Request(t, r.Client.Leader(t, l.id), request)
 	if !ok {
 		return
 	}

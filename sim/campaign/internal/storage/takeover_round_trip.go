@@ -65,7 +65,7 @@ func (w *Takeover) checkRoundTrip(n *harness.Node) {
 		n.Violation("stray-log-kept", "A log that the metadata does not know is set aside, not deleted.",
 			"the broker did not set aside a stray log")
 	}
-	if secured := n.Run.Shape.Traits.Secured; n.Tells("1 ACLs exist") == secured {
+	if secured := n.Run.Shape.Traits.Secured; n.HasNotice("1 ACLs exist") == secured {
 		n.Fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)
 	}
 	if m := harness.ReadMetadata(n); m.Image != nil {
@@ -84,7 +84,7 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 	request.Strict = true
 	request.Components = []kmsg.DescribeClientQuotasRequestComponent{
 		{EntityType: "user", MatchType: 1}} // the default entity
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}
@@ -106,7 +106,7 @@ func raiseLevel(a *harness.Actor, t *task.Task) {
 	request.TimeoutMillis = harness.AdminTimeoutMillis
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
 		Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionMax}}
-	reply, ok := harness.Ask(t, a.Client.Any(t), request)
+	reply, ok := harness.Request(t, a.Client.Any(t), request)
 	level, _ := a.Run.NewestImage().Feature(controller.MetadataVersionFeature)
 	if ok && (reply.ErrorCode != 0 || level != controller.MetadataVersionMax) {
 		a.Fail("metadata.version stays at %d: %+v", level, reply)

@@ -79,7 +79,7 @@ func (w *Tiered) Finish() {
 // await runs the world until unfinished returns "", and reports whether that has happened.
 func (w *Tiered) await(unfinished func() string) bool {
 	r := w.run
-	if r.Bucket.IgnoresConditions || r.Cluster.Any((*harness.Node).RefusesToStart) {
+	if r.Bucket.IgnoresConditions || r.Cluster.Any((*harness.Node).FailsToStart) {
 		return false
 	}
 	began := r.World.Now()

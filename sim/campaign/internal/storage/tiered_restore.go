@@ -80,7 +80,7 @@ func (w *Tiered) AwaitRestore() {
 		return
 	}
 	r, c := w.run, w.restorer
-	busy := func() bool { return !c.Done && !r.Cluster.RefusesToStart() }
+	busy := func() bool { return !c.Done && !r.Cluster.FailsToStart() }
 	if r.World.RunWhile(r.World.Now().Plus(convergenceTimeout), busy); busy() {
 		w.fail(ruleRestore, c.Name, "after %v without faults, it still %s", convergenceTimeout, c.status)
 	}

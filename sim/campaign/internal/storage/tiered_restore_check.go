@@ -203,7 +203,7 @@ func (c *restorer) read(t *task.Task, k *clients.Cursor, last kafka.Offset) (
 	for start = from; k.Offset <= last && start == from; t.Sleep(restorePause / 10) {
 		q := clients.NewFetch(k)
 		q.IsolationLevel, q.MinBytes, q.MaxWaitMillis = 1, 1, 200
-		reply, ok := harness.Ask(t, c.Client.Leader(t, c.topic.Partition(k.Partition)), q)
+		reply, ok := harness.Request(t, c.Client.Leader(t, c.topic.Partition(k.Partition)), q)
 		if !ok || reply.ErrorCode != 0 {
 			continue
 		}

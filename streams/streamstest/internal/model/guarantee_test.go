@@ -66,7 +66,7 @@ func (r *run) catchUp() {
 		r.stop()
 		err := r.stopped
 		r.stopped = nil
-		r.tell("the application stops: %v", err)
+		r.narrate("the application stops: %v", err)
 		cause, remedy := r.justify(err)
 		r.note(cause)
 		r.facts[anyStop] = true
@@ -135,7 +135,7 @@ func (r *run) compare(o output) {
 			" got %v\nwant %v", o.topic, len(got), len(want), i,
 			got[i:min(i+5, len(got))], want[i:min(i+5, len(want))])
 	}
-	r.tell("%s equals the batch computation, with %d records", o.topic, len(want))
+	r.narrate("%s equals the batch computation, with %d records", o.topic, len(want))
 	if len(want) > 0 {
 		r.facts[anyOutput] = true
 	}

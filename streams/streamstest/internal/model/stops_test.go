@@ -22,28 +22,28 @@ const (
 // justify fails the test unless an error names a cause that the input really has. It returns that
 // cause, and a function that does what the error advises.
 func (r *run) justify(err error) (cause string, remedy func()) {
-	says := func(text string) bool { return strings.Contains(err.Error(), text) }
+	contains := func(text string) bool { return strings.Contains(err.Error(), text) }
 	a := r.application()
-	if says("another input of the Merge") && says("DropDeletes") && a.mergesDeletes {
+	if contains("another input of the Merge") && contains("DropDeletes") && a.mergesDeletes {
 		return mergedDelete, r.mergeEventsAndReset
 	}
-	if says("Nullable") && says("DropDeletes") && a.hasKeylessDelete {
+	if contains("Nullable") && contains("DropDeletes") && a.hasKeylessDelete {
 		return keylessDelete, func() { r.code.dropsDeletes = true }
 	}
-	if says("Repartition") && says("reset") && slices.ContainsFunc(a.joined, r.placeDifferently) {
+	if contains("Repartition") && contains("reset") && slices.ContainsFunc(a.joined, r.placeDifferently) {
 		return misplacedKeys, r.repartitionAndReset
 	}
 	for _, in := range r.inputs {
-		if r.accepted || !says(strconv.Quote(in.topic)) || !says("--accept-loss") {
+		if r.accepted || !contains(strconv.Quote(in.topic)) || !contains("--accept-loss") {
 			continue
 		}
 		h := r.histories[in.topic]
 		// An instance loads a global table from its topic whenever it has no copy.
 		lacksRecords := h.read < h.expired || (in.role == globalRole && h.expired > 0)
-		if lacksRecords && says("before they were processed") {
+		if lacksRecords && contains("before they were processed") {
 			return deletedInput, r.acceptLoss
 		}
-		if lacksRecords && says("a table must be built") && in.feedsTable {
+		if lacksRecords && contains("a table must be built") && in.feedsTable {
 			return expiredRows, r.acceptLoss
 		}
 	}

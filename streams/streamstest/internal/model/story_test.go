@@ -74,10 +74,10 @@ func newRun(t *testing.T, seed uint64) *run {
 			t.Logf("%s\n%v", strings.Join(r.story, "\n"), r.application().Topology)
 		}
 	})
-	r.tell("%d keys, %d partitions, transactions: %v, deletes of events: %v, clock ahead: %v",
+	r.narrate("%d keys, %d partitions, transactions: %v, deletes of events: %v, clock ahead: %v",
 		r.keys, r.partitions, r.transactional, r.deletesEvents, r.ahead)
 	for _, in := range r.inputs {
-		r.tell("%s is written with %s", in.topic, in.partitioner)
+		r.narrate("%s is written with %s", in.topic, in.partitioner)
 		r.histories[in.topic] = &history{ignored: map[int]bool{}}
 		r.CreateTopics([]gateway.TopicSpec{{Name: in.topic, Partitions: r.partitions}})
 	}
@@ -184,7 +184,7 @@ func (r *run) retention() {
 	}
 	r.accepted = false
 	r.expire(in.topic, h.expired+1+r.random.IntN(len(h.batches)-h.expired))
-	r.tell("retention has removed %d of %d batches of %s", h.expired, len(h.batches), in.topic)
+	r.narrate("retention has removed %d of %d batches of %s", h.expired, len(h.batches), in.topic)
 	if h.expired <= h.read {
 		r.note("retention of processed input")
 	}
@@ -232,10 +232,10 @@ func (r *run) await(failure string, done func() bool) {
 // note adds a fact to the story and to the campaign's coverage.
 func (r *run) note(fact string) {
 	r.facts[fact] = true
-	r.tell("%s", fact)
+	r.narrate("%s", fact)
 }
 
-func (r *run) tell(format string, args ...any) {
+func (r *run) narrate(format string, args ...any) {
 	at := time.Duration(r.World.Now()).Round(time.Millisecond)
 	r.story = append(r.story, fmt.Sprintf("%8v %s", at, fmt.Sprintf(format, args...)))
 }

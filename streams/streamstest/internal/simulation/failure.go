@@ -90,7 +90,7 @@ func (r *run) bedFailure(f *sim.Failure) *Failure {
 	for _, p := range r.processes {
 		if _, ok := errors.AsType[*task.Failure](p.err); ok {
 			cause = causeHandler
-		} else if p.Name == f.Who && r.isRefusal(p) {
+		} else if p.Name == f.Who && r.isRejection(p) {
 			return &Failure{ruleChange, fmt.Sprintf("%s stopped: %v", p.Name, p.err), causeConflict}
 		}
 	}

@@ -45,7 +45,7 @@ type Incident struct {
 	formerID         [16]byte
 }
 
-func (i Incident) refusesUpgrade() bool { return i.Stops && i.Topic == "" }
+func (i Incident) rejectsUpgrade() bool { return i.Stops && i.Topic == "" }
 
 // Handle is embedded in streamstest.Run, so that the campaign can call Schedule.
 type Handle struct{ config *Config }
@@ -114,7 +114,7 @@ func (r *run) hasStopped() bool {
 			return false
 		}
 	}
-	return r.refusals > 0
+	return r.rejections > 0
 }
 
 // hasNoticed reports whether a process runs with the changed topic.
@@ -157,7 +157,7 @@ func (r *run) withManifest(use func(*manifest.Log) error) {
 // attemptUpgrade deploys an incompatible upgrade until a process has refused it, and then returns
 // to the first version. The other checks show that the state is intact.
 func (r *run) attemptUpgrade() {
-	refused := func() bool { return r.refusals > 0 }
+	rejected := func() bool { return r.rejections > 0 }
 	r.require("no store has data", func() bool {
 		for l := range r.written() {
 			if r.isChangelog(l.Topic) {
@@ -170,9 +170,9 @@ func (r *run) attemptUpgrade() {
 		r.bed.StopAll()
 		r.bed.StartAll(1)
 	} else {
-		r.bed.Roll(1, refused)
+		r.bed.Roll(1, rejected)
 	}
-	r.require("the upgrade has not stopped", refused)
+	r.require("the upgrade has not stopped", rejected)
 	r.bed.Roll(0, nil)
 	r.withManifest(func(log *manifest.Log) error {
 		if first := r.graph().Describe(); r.failure == nil &&

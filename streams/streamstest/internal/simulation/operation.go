@@ -37,8 +37,8 @@ type operation struct {
 	mayRollBack bool
 	// blocked is set while the application must refuse its topics, and refusals counts the processes
 	// that have rightly stopped with a conflict.
-	blocked  bool
-	refusals int
+	blocked    bool
+	rejections int
 }
 
 // planOperation chooses what happens in the middle of the run.
@@ -104,7 +104,7 @@ func (r *run) onOpened(p *process, id engine.TaskID) {
 	i, set := r.incident, p.engine.Topics()
 	changed := r.blocked &&
 		(set.IDs[i.Topic] != i.formerID || set.Partitions[i.Topic] != i.formerPartitions)
-	if r.failure == nil && (changed || i.refusesUpgrade() && p.Version > 0) {
+	if r.failure == nil && (changed || i.rejectsUpgrade() && p.Version > 0) {
 		r.failure = failf(ruleChange, causeLibrary, "%s started task %v despite an incompatible change",
 			p.Name, id)
 	}
@@ -117,8 +117,8 @@ func (r *run) mayStop(p *process) bool {
 	}
 	_, conflict := errors.AsType[*manifest.ConflictError](p.err)
 	switch {
-	case conflict && (r.blocked || r.incident.refusesUpgrade() && p.Version > 0):
-		r.refusals++
+	case conflict && (r.blocked || r.incident.rejectsUpgrade() && p.Version > 0):
+		r.rejections++
 		return true
 	case !r.Exclusive && !r.incident.Stops && !r.changesState():
 		return false
@@ -143,9 +143,9 @@ func (r *run) changesState() bool {
 	return !reflect.DeepEqual(r.Versions[0].Graph.Describe().States, r.graph().Describe().States)
 }
 
-// isRefusal reports whether a process has stopped because the user's upgrade is incompatible. That
+// isRejection reports whether a process has stopped because the user's upgrade is incompatible. That
 // must happen before the upgrade has run any task.
-func (r *run) isRefusal(p *process) bool {
+func (r *run) isRejection(p *process) bool {
 	_, conflict := errors.AsType[*manifest.ConflictError](p.err)
 	ran := func(p *process) bool { return p.Version > 0 && p.opened }
 	return conflict && p.Version > 0 && !slices.ContainsFunc(r.processes, ran)

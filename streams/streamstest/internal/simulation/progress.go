@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"odradek/client/gateway"
+	"odradek/streams/internal/changelog"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
 )
@@ -132,7 +132,7 @@ func (r *run) countTasks() (tasks int) {
 }
 
 // lag describes how a store lags behind its topic, or returns "" if it has caught up.
-func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
+func (r *run) lag(s *changelog.Store, partition int32, ends offsets) string {
 	p := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
 	if !s.Spec.Global {
 		if at, end := s.Checkpoint().Offset, ends[logID{p, r.bed.Topic(p.Topic).ID}]; at < end {

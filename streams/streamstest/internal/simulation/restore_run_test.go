@@ -183,7 +183,7 @@ func (r *restoreRun) operate() {
 	r.bed.RestoreCluster()
 	const restarts = 4
 	r.await("a task or a stop", func() bool { return r.opened > 0 || r.stops > restarts })
-	r.judge()
+	r.checkDecision()
 	if r.stopped != nil {
 		r.remedy()
 	}
@@ -209,8 +209,8 @@ func (r *restoreRun) diverge() {
 	r.bed.AwaitUploads()
 }
 
-// judge checks the application's decision to stop or to continue.
-func (r *restoreRun) judge() {
+// checkDecision checks the application's decision to stop or to continue.
+func (r *restoreRun) checkDecision() {
 	switch {
 	case r.stopped == nil && r.stop != "":
 		r.Fatalf("the application continues, want a stop with %q", r.stop)

@@ -116,7 +116,7 @@ func TestUnrelatedBrokerDoesNotStallTheEngine(t *testing.T) {
 		r := startTrickle(t, partitions)
 		nodes := r.World.Nodes()
 		i := slices.IndexFunc(nodes, func(n *sim.Node) bool { return n.Name() == "broker-3" })
-		r.World.Cut(r.node, nodes[i])
+		r.World.PartitionLink(r.node, nodes[i])
 		for range 20 {
 			before := r.engine.View().Processed
 			r.Wait(pauseMax)

@@ -88,7 +88,7 @@ func (g *Gate) Handler(next http.Handler) http.Handler {
 		signIn, err := g.admit(r.Context())
 		switch isOwn := r.URL.Path == signInPath || r.URL.Path == signOutPath; {
 		case err != nil:
-			web.AuditRefusal(r, web.Explain(err).Status, err.Error())
+			web.AuditRejection(r, web.Explain(err).Status, err.Error())
 			errorPages.ServeError(w, r, err)
 		case isOwn && signIn:
 			own.ServeHTTP(w, r)

@@ -47,7 +47,7 @@ func Protect(next http.Handler, hosts []string) http.Handler {
 }
 
 func reject(w http.ResponseWriter, r *http.Request, status int, message string) {
-	web.AuditRefusal(r, status, message)
+	web.AuditRejection(r, status, message)
 	http.Error(w, message, status)
 }
 

@@ -37,7 +37,7 @@ var parentSegment = regexp.MustCompile(`(?i)/(\.|%2e){2}(/|$)`)
 // requireSignIn responds to a request without a session. It redirects a page load to the sign-in
 // form, and returns 401 to a script.
 func requireSignIn(w http.ResponseWriter, r *http.Request) {
-	web.AuditRefusal(r, http.StatusUnauthorized, "Not signed in.")
+	web.AuditRejection(r, http.StatusUnauthorized, "Not signed in.")
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") ||
 		r.Header.Get("Sec-Fetch-Dest") == "empty" {
 		http.Error(w, "You are not signed in. Reload the page to sign in.", http.StatusUnauthorized)

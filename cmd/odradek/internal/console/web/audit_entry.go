@@ -15,8 +15,8 @@ const (
 	// auditFieldBytesMax bounds a field of a line. It is below the length at which the logger
 	// truncates.
 	auditFieldBytesMax = 2000
-	// refusedFormBytesMax bounds the body that is read only to describe a rejected request.
-	refusedFormBytesMax = 64 << 10
+	// rejectedFormBytesMax bounds the body that is read only to describe a rejected request.
+	rejectedFormBytesMax = 64 << 10
 )
 
 // NoAudit stands for the value of something that is not set.
@@ -53,9 +53,9 @@ func AuditOf(r *http.Request) *AuditEntry {
 	return &AuditEntry{}
 }
 
-// AuditRefusal records a rejection that occurs before routing. Call it before writing the response.
-func AuditRefusal(r *http.Request, status int, reason string) {
-	r.Body = http.MaxBytesReader(nil, r.Body, refusedFormBytesMax)
+// AuditRejection records a rejection that occurs before routing. Call it before writing the response.
+func AuditRejection(r *http.Request, status int, reason string) {
+	r.Body = http.MaxBytesReader(nil, r.Body, rejectedFormBytesMax)
 	_ = r.ParseForm() // the line then lacks the form's fields
 	e := AuditOf(r)
 	e.Form = r.Form
@@ -123,8 +123,8 @@ func (e *AuditEntry) outcome() string {
 	return "failed"
 }
 
-// isAnonymousRefusal reports whether the request has no user and cannot have changed anything.
-func (e *AuditEntry) isAnonymousRefusal() bool {
+// isAnonymousRejection reports whether the request has no user and cannot have changed anything.
+func (e *AuditEntry) isAnonymousRejection() bool {
 	return e.User == "" && (!e.Shared || e.outcome() == "refused")
 }
 

@@ -18,7 +18,7 @@ func TestOmittedChangesAreCounted(t *testing.T) {
 	}
 }
 
-func TestOnlyARejectionWithoutEffectIsARefusal(t *testing.T) {
+func TestARejectionHasNoEffect(t *testing.T) {
 	for e, want := range map[*AuditEntry]string{{status: 403}: "refused", {status: 503}: "failed",
 		{}: "failed", {status: 403, Partial: true}: "partial",
 		{done: true, Partial: true}: "partial"} {

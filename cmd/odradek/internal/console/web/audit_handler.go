@@ -95,7 +95,7 @@ func (l AuditLog) finish(r *http.Request, action AuditAction, e *AuditEntry) {
 	}
 	if h, ok := l.Logger.Handler().(*logging.Handler); !ok {
 		l.Logger.Info(auditMessage, attrs...)
-	} else if e.isAnonymousRefusal() { // any peer could otherwise fill the log
+	} else if e.isAnonymousRejection() { // any peer could otherwise fill the log
 		h.Limited(auditMessage+": "+action.Name, env.LevelInfo, auditMessage, attrs...)
 	} else {
 		h.Always(env.LevelInfo, auditMessage, attrs...)

@@ -1,0 +1,68 @@
+package kraft
+
+import (
+	"encoding/binary"
+	"net/netip" //tidy:allow banned-import it only parses addresses
+
+	"odradek/core/kafka"
+)
+
+// encodePrincipal encodes a principal in Kafka's inter-node format: a version, then a struct of
+// compact strings.
+//
+//	+---------+---------------+---------------+----------------+------+
+//	| int16 0 | type, compact | name, compact | token? 1 byte  | tags |
+//	+---------+---------------+---------------+----------------+------+
+func encodePrincipal(c *kafka.Caller) []byte {
+	bytes := []byte{0, 0}
+	for _, text := range []string{c.Principal.Type, c.Principal.Name} {
+		bytes = binary.AppendUvarint(bytes, uint64(len(text))+1)
+		bytes = append(bytes, text...)
+	}
+	if c.ByToken {
+		return append(bytes, 1, 0)
+	}
+	return append(bytes, 0, 0)
+}
+
+// parsePrincipal is the inverse of encodePrincipal.
+func parsePrincipal(bytes []byte) (c kafka.Caller, ok bool) {
+	if len(bytes) < 2 || bytes[0] != 0 || bytes[1] != 0 {
+		return c, false
+	}
+	bytes = bytes[2:]
+	for _, text := range []*string{&c.Principal.Type, &c.Principal.Name} {
+		length, n := binary.Uvarint(bytes)
+		if n <= 0 || length == 0 || length-1 > uint64(len(bytes)-n) {
+			return c, false
+		}
+		*text = string(bytes[n : n+int(length-1)])
+		bytes = bytes[n+int(length-1):]
+	}
+	c.ByToken = len(bytes) > 0 && bytes[0] != 0
+	return c, len(bytes) >= 2
+}
+
+// encodeClientHost returns the 4 or 16 bytes of an IP address, or its text for a legacy controller
+// (Odradek 0.2 or earlier). A host that is not an IP address is encoded as 0.0.0.0.
+func encodeClientHost(host string, legacy bool) []byte {
+	if legacy {
+		return []byte(host)
+	}
+	address, err := netip.ParseAddr(host)
+	if err != nil {
+		address = netip.IPv4Unspecified()
+	}
+	return address.Unmap().AsSlice()
+}
+
+// parseClientHost is the inverse of encodeClientHost. The length does not distinguish text from
+// binary: the text "1::1" is also the binary form of 49.58.58.49. Such bytes are read as text only
+// if maybeLegacy is set, which means that the sender skipped ApiVersions, as a legacy node does.
+func parseClientHost(bytes []byte, maybeLegacy bool) string {
+	address, isBinary := netip.AddrFromSlice(bytes)
+	if _, err := netip.ParseAddr(string(bytes)); !isBinary || maybeLegacy && err == nil {
+		return string(bytes)
+	}
+	return address.Unmap().String()
+}
