@@ -105,7 +105,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -timeout 20m -exec 'env CGO_ENAB
 SIMTEST := ./examples/billing ./sim/simtest/...
 
 # Packages whose tests have golden files and the flag -rewrite.
-GOLDEN = $(sort $(dir $(shell grep -rlE 'dev/testkit/golden"|dev/testkit/script"' --include=*_test.go .)))
+GOLDEN = $(sort $(dir $(shell grep -rlE 'dev/testkit/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: avro-java jsonschema-java kerberos soak-components soak-runs museum-seeds

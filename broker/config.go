@@ -83,8 +83,8 @@ type Report struct {
 	// Strays are directories with a partition's name that were ignored, because their topic ID is
 	// missing or they duplicate another directory.
 	Strays []string
-	// MovedAside lists the new names of directories that were moved aside because the metadata does not
-	// list them.
+	// MovedAside lists the new names of directories that were moved aside because the metadata does
+	// not list them.
 	MovedAside []string
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
 	"odradek/broker/internal/api/share"
+	"odradek/broker/internal/authorize"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -63,7 +63,7 @@ func (n *testNode) createConfiguredTopic(name, settings string) {
 			kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
 	n.runTask(func(t *task.Task) {
-		n.shard.cluster.SendToController(t, access.Self(), &kmsg.CreateTopicsRequest{Version: 7,
+		n.shard.cluster.SendToController(t, authorize.Self(), &kmsg.CreateTopicsRequest{Version: 7,
 			TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{topic}})
 	})
 }

@@ -1,13 +1,13 @@
 package broker
 
 import (
-	"odradek/broker/internal/access"
 	"odradek/broker/internal/api/admin"
 	"odradek/broker/internal/api/fetch"
 	"odradek/broker/internal/api/groups"
 	"odradek/broker/internal/api/produce"
 	"odradek/broker/internal/api/share"
 	"odradek/broker/internal/api/transactions"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/kraft"
@@ -37,7 +37,7 @@ type Shard struct {
 	clientState  *quotas.StateLimiter
 	store        *storage.Store
 	scrubber     *partitions.Scrubber
-	access       *access.Control
+	access       *authorize.Control
 	quotas       *quotas.Manager
 	sessions     *session.Server
 	dialer       *dial.Dialer
@@ -85,7 +85,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
 	s.store.OnTooFewFiles = c.OnTooFewFiles
 	s.scrubber = partitions.NewScrubber(ctx, s.store, s.scrubLogs)
-	s.access = access.New(ctx, up)
+	s.access = authorize.NewControl(ctx, up)
 	s.quotas = quotas.New(ctx)
 	s.sessions = session.New(ctx, s.access, s.quotas, up, c.SigningKeys)
 	s.sessions.Kerberos = c.Kerberos

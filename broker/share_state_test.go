@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/persister"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -74,7 +74,7 @@ func TestShareStateIsPrunedAndRemovedWithItsTopic(t *testing.T) {
 				t.Errorf("%s: reloaded %+v, %v; want %+v", policy, got, code, want)
 			}
 
-			n.shard.cluster.SendToController(run, access.Self(),
+			n.shard.cluster.SendToController(run, authorize.Self(),
 				&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic}, TimeoutMillis: 1000})
 			expectLog(run, 12, 12)
 			if code := client.Delete(run, []persister.Key{key})[0].Code; code != kafka.None {

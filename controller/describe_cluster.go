@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Bit sets of all supported operations. broker/internal/authorize reduces them to the caller's authorized
-// operations. Source: KIP-430, Kafka's AclEntry.supportedOperations.
+// Bit sets of all supported operations. broker/internal/authorize reduces them to the caller's
+// authorized operations. Source: KIP-430, Kafka's AclEntry.supportedOperations.
 const (
 	// ClusterOperations has the bits for CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS,
 	// ALTER_CONFIGS and IDEMPOTENT_WRITE.

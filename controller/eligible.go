@@ -3,10 +3,10 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 )
 
 // A partition whose ISR is smaller than min.insync.replicas rejects writes with acks=all. A replica
@@ -120,7 +120,7 @@ func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	if NeedsRecovery(c.old) {
 		return !slices.Contains(c.view.lastCandidates(c.old), id)
 	}
-	if rest := lists.Without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
+	if rest := order.Without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
 		c.isr = rest
 		return true
 	}

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -38,7 +38,7 @@ func (c *threeBrokers) do(verb string, id kafka.BrokerID) {
 	switch verb {
 	case "lags", "joins":
 		members := []int32{}
-		for _, member := range lists.Without(p.ISR, id) {
+		for _, member := range order.Without(p.ISR, id) {
 			members = append(members, int32(member))
 		}
 		if verb == "joins" {

@@ -3,11 +3,11 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 )
 
 // A broker that is fenced or in controlled shutdown leads no partition. It also leaves every ISR,
@@ -23,7 +23,7 @@ func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
 			c.gone, c.unclean = id, unclean
-			if rest := lists.Without(old.ISR, id); len(rest) > 0 {
+			if rest := order.Without(old.ISR, id); len(rest) > 0 {
 				c.isr = rest
 			}
 			if change := c.record(); change != nil {

@@ -5,10 +5,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/protocol/dirstate"
 	"odradek/core/protocol/wiretag"
 )
@@ -133,7 +133,7 @@ func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 		for _, id := range c.isr {
 			if c.view.Sessions.stateOf(c.old, id)&reason != 0 && !slices.Contains(keep, id) &&
 				!needed() {
-				c.isr = lists.Without(c.isr, id)
+				c.isr = order.Without(c.isr, id)
 			}
 		}
 	}

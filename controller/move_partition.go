@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 )
 
 // A reassignment proceeds in steps, so that the ISR does not shrink meanwhile:
@@ -44,12 +44,12 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 
 // originalReplicas returns a partition's replicas from before the current reassignment.
 func originalReplicas(p *image.Partition) []kafka.BrokerID {
-	return lists.Without(p.Replicas, p.AddingReplicas...)
+	return order.Without(p.Replicas, p.AddingReplicas...)
 }
 
 // targetReplicas returns a partition's replicas after the current reassignment.
 func targetReplicas(p *image.Partition) []kafka.BrokerID {
-	return lists.Without(p.Replicas, p.RemovingReplicas...)
+	return order.Without(p.Replicas, p.RemovingReplicas...)
 }
 
 // lastCompleteReplicas returns the replicas that a reassignment must keep, in addition to those in

@@ -3,10 +3,10 @@ package controller
 import (
 	"slices"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/variant"
 )
 
@@ -126,7 +126,7 @@ func (c *partitionChange) complete() {
 	if len(c.adding)+len(c.removing) == 0 {
 		return
 	}
-	stay := lists.Without(c.isr, c.removing...)
+	stay := order.Without(c.isr, c.removing...)
 	for _, id := range c.adding {
 		if !slices.Contains(stay, id) {
 			return

@@ -97,8 +97,8 @@ func (s *Sessions) of(broker *image.Broker) *session {
 	return &s.brokers[at]
 }
 
-// OnHeartbeat records the arrival of a heartbeat. The session does not expire until the caller calls
-// OnResponse, because the heartbeat may be queued behind other requests.
+// OnHeartbeat records the arrival of a heartbeat. The session does not expire until the caller
+// calls OnResponse, because the heartbeat may be queued behind other requests.
 func (s *Sessions) OnHeartbeat(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
 	if b := s.find(q); b != nil {
 		b.lastContact, b.silent = now, false
@@ -125,8 +125,8 @@ func (s *Sessions) find(q *kmsg.BrokerHeartbeatRequest) *session {
 	return nil
 }
 
-// ExtendTimeouts extends all sessions by the time for which the controller was busy, because it may have
-// missed heartbeats meanwhile.
+// ExtendTimeouts extends all sessions by the time for which the controller was busy, because it may
+// have missed heartbeats meanwhile.
 func (s *Sessions) ExtendTimeouts(busy time.Duration) {
 	for i := range s.brokers {
 		s.brokers[i].lastContact = s.brokers[i].lastContact.Plus(busy)

@@ -3,9 +3,9 @@ package controller
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 )
 
 // UnregisterBroker handles an UnregisterBroker request, version 0, which removes a permanently lost
@@ -41,7 +41,7 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 	var records []record.Record
 	for topic := range v.Image.Topics() {
 		for p, partition := range topic.Partitions() {
-			if rest := lists.Without(partition.ISR, id); len(rest) > 0 && len(rest) < len(partition.ISR) {
+			if rest := order.Without(partition.ISR, id); len(rest) > 0 && len(rest) < len(partition.ISR) {
 				change := record.NewPartitionChange(topic.ID, kafka.Partition(p))
 				change.ISR = rest
 				records = append(records, change)

@@ -48,13 +48,13 @@ type Space struct {
 	Free, Total int64
 	// Reserved is the part of Total that the file system keeps for privileged users.
 	Reserved int64
-	// Reserve is the current size of the reserve in bytes. It is 0 after the reserve file was deleted to
-	// free space.
+	// Reserve is the current size of the reserve in bytes. It is 0 after the reserve file was deleted
+	// to free space.
 	Reserve int64
 	// Full is set while new records are rejected for lack of bytes or inodes.
 	Full bool
-	// FreeInodes, TotalInodes and ReserveInodes are the corresponding inode counts. TotalInodes is 0 if
-	// the file system has no limit, or reports no plausible counts.
+	// FreeInodes, TotalInodes and ReserveInodes are the corresponding inode counts. TotalInodes is 0
+	// if the file system has no limit, or reports no plausible counts.
 	FreeInodes, TotalInodes, ReserveInodes int64
 	// OutOfInodes is set while an inode shortage causes Full.
 	OutOfInodes bool

@@ -116,7 +116,8 @@ func (c *conn) CloseAfterSend() {
 	c.markDirty()
 }
 
-// end closes the socket, frees the buffers and schedules ConnHandler.Closed. Later calls do nothing.
+// end closes the socket, frees the buffers and schedules ConnHandler.Closed. Later calls do
+// nothing.
 func (c *conn) end(cause error) {
 	if c.state == connEnded {
 		return

@@ -94,7 +94,8 @@ func (s *listenSocket) readiness(uint32) uint32 {
 // tune does nothing: the portable backend keeps the system's congestion control.
 func (s *listenSocket) tune(socket, netip.AddrPort) {}
 
-// ready admits the queued connections. A ConnHandler callback may close the listener during the loop.
+// ready admits the queued connections. A ConnHandler callback may close the listener during the
+// loop.
 func (l *listener) ready(uint32) {
 	for i := 0; i < acceptsPerTurnMax && !l.closed && len(l.group.accepted) > 0; i++ {
 		conn := <-l.group.accepted

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/core/env/admission"
+	"odradek/core/env"
 )
 
 // memoryWaitTimeout is how long the first connection in Shard.waitingForMemory waits for the
@@ -32,7 +32,7 @@ func (s *Shard) admits(c *conn) bool {
 	if !c.overLimit() || c.readsInPlace() || c.takeReserve() {
 		return true
 	}
-	if !admission.Limit(c.options.BufferedBytesMax).AdmitsOversized(s.deliveredBytes) {
+	if !env.AdmissionLimit(c.options.BufferedBytesMax).AdmitsOversized(s.deliveredBytes) {
 		return false
 	}
 	if s.exempt == nil {
@@ -51,12 +51,12 @@ func (c *conn) readsInPlace() bool {
 }
 
 // takeReserve allocates the current frame from the reserve, the extra memory above BufferedBytesMax
-// that is kept for small frames (see package admission). It reports whether the frame fits.
+// that is kept for small frames (see env.AdmissionLimit). It reports whether the frame fits.
 func (c *conn) takeReserve() bool {
 	if c.delivered > 0 {
 		return false
 	}
-	sizeMax := admission.Limit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
+	sizeMax := env.AdmissionLimit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
 	if c.body.bytes == nil {
 		// With TLS the frame's size is unknown before a read, so estimate it as the previous frame's
 		// size.

@@ -147,8 +147,8 @@ func (n *Node) Handshakes() (succeeded, failed int64) {
 	return n.handshakesSucceeded.Load(), n.handshakesFailed.Load()
 }
 
-// Stop shuts the node down. Each connection's ConnHandler.Closed receives ErrClosed, and the tasks are
-// cancelled. Stop does not block; use Wait to wait for the shutdown.
+// Stop shuts the node down. Each connection's ConnHandler.Closed receives ErrClosed, and the tasks
+// are cancelled. Stop does not block; use Wait to wait for the shutdown.
 func (n *Node) Stop() { n.stopAll() }
 
 // Wait blocks until all of the node's threads have exited. It returns nil after Stop, *Halted after

@@ -391,8 +391,8 @@ func (c *conn) resume() {
 	}
 }
 
-// endOfStream handles EOF from the peer. This turn's responses are still sent before ConnHandler.Closed is
-// called.
+// endOfStream handles EOF from the peer. This turn's responses are still sent before
+// ConnHandler.Closed is called.
 func (c *conn) endOfStream() {
 	if c.body.bytes != nil || c.lengthReceived > 0 {
 		c.end(env.ErrReset) // EOF within a frame is not a clean close

@@ -23,9 +23,9 @@ func (d *lendingHandler) FrameBuffer(size int) []byte { return d.buffer[:size] }
 
 func (d *lendingHandler) FrameProgress(prefix []byte) { d.progress(prefix) }
 
-// The sender sends the rest of a frame only after the connection handler (an env.StreamingConnHandler) has
-// seen the frame's first part. The sender then closes the connection in the middle of a second
-// frame.
+// The sender sends the rest of a frame only after the connection handler (an
+// env.StreamingConnHandler) has seen the frame's first part. The sender then closes the connection
+// in the middle of a second frame.
 func TestStreamingHandlerSeesIncompleteFrames(t *testing.T) {
 	const firstPart = 100_000
 	payload := bytes.Repeat([]byte("0123456"), 50_000)

@@ -156,7 +156,8 @@ type Proposal struct {
 	ISR     []Member
 	Epoch   kafka.LeaderEpoch
 	Version kafka.PartitionEpoch
-	// sent is true once the proposal has been returned for sending. ProposalInDoubt clears it for a retry.
+	// sent is true once the proposal has been returned for sending. ProposalInDoubt clears it for a
+	// retry.
 	sent bool
 }
 
@@ -235,7 +236,8 @@ func (r *Replica) ProposalRejected(p *Proposal) {
 	}
 }
 
-// ProposalInDoubt marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
+// ProposalInDoubt marks a proposal whose outcome is unknown, so that Propose returns it for a
+// retry.
 func (r *Replica) ProposalInDoubt(p *Proposal) { p.sent = false }
 
 // ResetHighWatermark resets the high watermark to the local start offset. Call it on a new Replica
@@ -269,9 +271,9 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 	return 0, 0, false
 }
 
-// LogTruncated moves the high watermark back within the log's range after a follower has truncated either
-// end of its log to match the leader. Raising it to the log start offset is safe, because the
-// leader deletes only committed records.
+// LogTruncated moves the high watermark back within the log's range after a follower has truncated
+// either end of its log to match the leader. Raising it to the log start offset is safe, because
+// the leader deletes only committed records.
 func (r *Replica) LogTruncated() {
 	before := r.highWatermark
 	r.highWatermark = min(max(before, r.Log.LocalStartOffset()), r.Log.LogEndOffset())

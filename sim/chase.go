@@ -10,13 +10,15 @@ import (
 )
 
 const (
-	// chasedWithin bounds the delay from Node.HasUnreplicated, which reports unreplicated data, to the crash.
-	// Within that time, the new data may reach all, some or none of the peers.
+	// chasedWithin bounds the delay from Node.HasUnreplicated, which reports unreplicated data, to the
+	// crash. Within that time, the new data may reach all, some or none of the peers.
 	chasedWithin = 2 * time.Millisecond
-	// chasedWritesMax bounds the number of HasUnreplicated calls that are skipped before the crash. Each skipped
-	// call delays the crash, which gives followers time to learn of their peers' progress.
+	// chasedWritesMax bounds the number of HasUnreplicated calls that are skipped before the crash.
+	// Each skipped call delays the crash, which gives followers time to learn of their peers'
+	// progress.
 	chasedWritesMax = 6
-	// chaseTimeout is how long to wait for those HasUnreplicated calls before crashing the leader anyway.
+	// chaseTimeout is how long to wait for those HasUnreplicated calls before crashing the leader
+	// anyway.
 	chaseTimeout = 300 * time.Millisecond
 )
 
@@ -82,8 +84,8 @@ func (m *nemesis) leader() (first *Node) {
 	return first
 }
 
-// HasUnreplicated is called by the node's program when it has just received data that its peers lack, which
-// is the worst moment for a crash.
+// HasUnreplicated is called by the node's program when it has just received data that its peers
+// lack, which is the worst moment for a crash.
 func (n *Node) HasUnreplicated() {
 	if n.hasUnreplicated != nil {
 		n.hasUnreplicated()

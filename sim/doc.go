@@ -2,10 +2,10 @@
 // sharded nodes with a simulated network and disks, and injects faults chosen by a seed. The same
 // seed produces the same run, event for event.
 //
-// A World has an event queue (sim/internal/schedule), a fault plan (sim/fault), a trace (sim/trace), a
-// network (sim/network) and one disk per node (sim/disk). A Node outlives its processes: after
-// kill -9, a power loss or Halt, it restarts on the same disk, possibly with a different shard
-// count.
+// A World has an event queue (sim/internal/schedule), a fault plan (sim/fault), a trace
+// (sim/trace), a network (sim/network) and one disk per node (sim/disk). A Node outlives its
+// processes: after kill -9, a power loss or Halt, it restarts on the same disk, possibly with a
+// different shard count.
 //
 //	w := sim.New(sim.Config{Seed: 42, Faults: fault.Everything(), Swarm: true})
 //	broker := w.AddNode("broker", 2, boot)     // boot runs once per shard

@@ -23,8 +23,8 @@ func (w *World) RepairLink(a, b *Node) {
 	w.RepairOneWay(b, a)
 }
 
-// PartitionOneWay drops the traffic from one node to another until RepairOneWay. After that, the surviving
-// connections retransmit the dropped data, as TCP does.
+// PartitionOneWay drops the traffic from one node to another until RepairOneWay. After that, the
+// surviving connections retransmit the dropped data, as TCP does.
 func (w *World) PartitionOneWay(from, to *Node) {
 	w.directed().Set(fault.LinkPartitionOneWay, from.name, "to "+to.name, true)
 	w.network.PartitionLink(from.index, to.index)
@@ -77,8 +77,9 @@ func (w *World) recordLink(kind fault.Kind, a, b *Node, detail string, on bool) 
 // Latency returns the minimum one-way latency between two nodes on a healthy link.
 func (w *World) Latency() time.Duration { return w.config.Network.Latency }
 
-// Relieve ends the current outage early, but fault injection continues. It undoes one PartitionLink on each
-// link. It also heals the disks of the nodes that are waiting to restart, and starts those nodes.
+// Relieve ends the current outage early, but fault injection continues. It undoes one PartitionLink
+// on each link. It also heals the disks of the nodes that are waiting to restart, and starts those
+// nodes.
 func (w *World) Relieve() {
 	w.alarm("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
 	for i, n := range w.nodes {

@@ -76,7 +76,8 @@ type response struct {
 	last uint64
 }
 
-// listenerHandler is a shard's connection handler (an env.ConnHandler). It forwards requests to shard 0.
+// listenerHandler is a shard's connection handler (an env.ConnHandler). It forwards requests to
+// shard 0.
 type listenerHandler struct{ world *env.World }
 
 func (d *listenerHandler) Opened(env.Conn) {}

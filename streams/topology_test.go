@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/streams"
 )
 
@@ -26,7 +26,7 @@ func TestTopologyMistakes(t *testing.T) {
 	s.To("app-s-changelog", text, text)
 	s.To("app-r-repartition", text, text)
 	topology.AdvanceWhenIdle(0)
-	golden.Check(t, "testdata/topology_mistakes.txt", topology.Err().Error()+"\n")
+	script.Check(t, "testdata/topology_mistakes.txt", topology.Err().Error()+"\n")
 }
 
 func TestTopologyPrints(t *testing.T) {
@@ -34,5 +34,5 @@ func TestTopologyPrints(t *testing.T) {
 	s := streams.From(topology, "end", text, text).Merge(streams.From(topology, "_b_", text, text))
 	s = streams.SelectKey(s, func(_, v string) string { return v })
 	commands(topology, s).To("out", text, text)
-	golden.Check(t, "testdata/topology.txt", topology.String()+"\n"+topology.Mermaid())
+	script.Check(t, "testdata/topology.txt", topology.String()+"\n"+topology.Mermaid())
 }

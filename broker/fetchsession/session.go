@@ -178,9 +178,9 @@ type Result struct {
 	Always bool
 }
 
-// Report reports whether an incremental response must include the partition, and records the offsets
-// sent. A partition that returned records moves to the end of the list, so that a byte limit cannot
-// starve the others.
+// Report reports whether an incremental response must include the partition, and records the
+// offsets sent. A partition that returned records moves to the end of the list, so that a byte
+// limit cannot starve the others.
 //
 // Source: Kafka, FetchSession.CachedPartition.maybeUpdateResponseData.
 func (s *Session) Report(p *Partition, a Result) (include bool) {

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
 
@@ -48,7 +48,7 @@ func TestCommandsReference(t *testing.T) {
 
 	dir := filepath.Join("..", "..", "docs", "reference", "commands")
 	for name, text := range pages {
-		golden.Check(t, filepath.Join(dir, name), generated+text)
+		script.Check(t, filepath.Join(dir, name), generated+text)
 	}
 	for _, file := range suite.Must(os.ReadDir(dir)) {
 		if pages[file.Name()] == "" {

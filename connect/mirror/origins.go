@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/core/protocol/originheader"
 	"odradek/schema"
 	"odradek/schema/formats"
 	"odradek/schema/serde"
@@ -189,7 +188,7 @@ func (s *source) appendOrigins(polled *run, r *kgo.Record, described bool) {
 		if described {
 			id = serde.Header(r.Headers, key)
 		}
-		originheader.Seal(value, data, id)
+		schema.SealOrigin(value, data, id)
 		s.headers = append(s.headers, connect.Header{Key: serde.OriginHeader(key), Value: value})
 	}
 }

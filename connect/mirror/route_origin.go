@@ -12,8 +12,8 @@ import (
 // follows it is one of the target's. Version 0.3, and version 0.5 with a routing transform, name no
 // log. The ID is then trusted, unless the source has it too.
 
-// classifyByOrigins classifies a copy that no hop from the target partition describes. origins counts
-// its origin headers.
+// classifyByOrigins classifies a copy that no hop from the target partition describes. origins
+// counts its origin headers.
 func (f *routeFilter) classifyByOrigins(
 	r *kgo.Record, origins int, evidence routeEvidence,
 ) (routeVerdict, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/client/rawfetch"
-	"odradek/client/truncation"
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/extension"
@@ -283,7 +283,7 @@ func (s *source) stopAtBatch(
 
 // checkFetch verifies that a response continues the log that has been copied so far.
 func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
-	if truncation.Harmless(fetched.Err, p.next) {
+	if franz.IsHarmlessTruncation(fetched.Err, p.next) {
 		return nil
 	}
 	if loss, ok := errors.AsType[*kgo.ErrDataLoss](fetched.Err); ok {

@@ -14,7 +14,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"odradek/connect/data"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 var keep = flag.String("keep", "", "a directory that receives the Parquet files, for other readers")
@@ -102,7 +102,7 @@ func TestParquetNesting(t *testing.T) {
 			row(s, []any{full, nil, empty, full}, data.Map{{Key: "x", Value: full}, {Key: "y"}}),
 			row(s, []any{}, data.Map{}),
 			row(s, nil, data.Map{{Key: "", Value: row(item, nil, int32(0))}}))
-		golden.Check(t, "testdata/parquet_nested.txt", describeParquet(t, file, 3))
+		script.Check(t, "testdata/parquet_nested.txt", describeParquet(t, file, 3))
 	}
 }
 
@@ -120,7 +120,7 @@ func TestParquetTypes(t *testing.T) {
 		row(s, int8(-1), int16(-300), float32(0.5), -2.25, true, "é", []byte{0, 255}, int32(19000),
 			int32(3723004), int64(1700000000123), int64(1700000000123456), []byte{0xfb, 0x1e}, []byte{1}),
 		row(s, int8(0), nil, nil, 0.0, false, "", []byte{}, nil, nil, nil, nil, []byte{5}, nil))
-	golden.Check(t, "testdata/parquet_types.txt", describeParquet(t, file, 2))
+	script.Check(t, "testdata/parquet_types.txt", describeParquet(t, file, 2))
 }
 
 // Query engines skip row groups and pages by their bounds, so wrong bounds would hide rows.

@@ -6,10 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
@@ -86,7 +86,7 @@ func (a *amendment) endExclusion(setting string, id kafka.BrokerID) {
 		return
 	}
 	var value *string
-	if rest := lists.Without(excluded, id); len(rest) > 0 {
+	if rest := order.Without(excluded, id); len(rest) > 0 {
 		value = new(joinIDs(rest, ","))
 	}
 	a.added = append(a.added, clusterSetting(setting, value))

@@ -7,7 +7,6 @@ import (
 
 	"odradek/controller"
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -105,7 +104,7 @@ func (j *Job) place(c placement.Cluster) placement.Result {
 // would fill that broker with others, and be revised afterwards.
 func (s *survey) wouldBeUndone(result placement.Result) bool {
 	leavesFailedDir := func(m placement.Move) bool {
-		left := lists.Without(s.cluster.Partitions[m.Partition].Lost, m.To...)
+		left := order.Without(s.cluster.Partitions[m.Partition].Lost, m.To...)
 		return slices.ContainsFunc(left, s.receives)
 	}
 	return slices.ContainsFunc(result.Obstacles, s.awaitsRetry) ||

@@ -7,9 +7,9 @@ import (
 
 	"odradek/controller"
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/core/protocol/healing"
 )
 
@@ -74,7 +74,7 @@ func (h *Healer) end(m *move, last *image.Image, now kafka.Instant) {
 		m.cause = ""
 		m.copied = m.bytes
 		m.endedAt = now
-		h.failing = lists.Without(h.failing, m.Partition.Topic)
+		h.failing = order.Without(h.failing, m.Partition.Topic)
 		h.arrived = append(h.arrived, m)
 	case m.cause == "":
 		m.cause = "an operator has taken over"

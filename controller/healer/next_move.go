@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/placement"
 )
 
@@ -18,9 +18,9 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 	m := ledger.Move{Partition: in.partition, From: in.from}
 	lost := h.lostOf(p, in.from)
 	best := -1
-	for _, source := range lists.Without(in.from, in.to...) {
-		for _, target := range lists.Without(in.to, in.from...) {
-			score := 2 * h.countRacks(lists.Without(replaced(in.from, source, target), lost...))
+	for _, source := range order.Without(in.from, in.to...) {
+		for _, target := range order.Without(in.to, in.from...) {
+			score := 2 * h.countRacks(order.Without(replaced(in.from, source, target), lost...))
 			if h.rackOf(source) == h.rackOf(target) {
 				score++
 			}
@@ -35,7 +35,7 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 	}
 	if len(in.to) > len(in.from) && (best < 0 || !slices.Contains(lost, m.Source)) {
 		m.Source = kafka.NoBroker
-		m.Target = lists.Without(in.to, in.from...)[0]
+		m.Target = order.Without(in.to, in.from...)[0]
 	} else if best < 0 {
 		m.Target = in.to[slices.IndexFunc(in.dirs, record.UUID.IsAssigned)]
 		m.Source = m.Target
@@ -49,7 +49,7 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 // reasonOf returns the reason for one move. planned is the most important one of its partition.
 func (h *Healer) reasonOf(m *ledger.Move, p *image.Partition,
 	planned placement.Reason) placement.Reason {
-	live := lists.Without(m.From, h.lostOf(p, m.From)...)
+	live := order.Without(m.From, h.lostOf(p, m.From)...)
 	source := h.reportOf(m.Source).dir(p.Directory(m.Source))
 	switch {
 	case m.IsLocal():

@@ -7,10 +7,10 @@ import (
 
 	"odradek/controller"
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
@@ -170,8 +170,8 @@ func (s *starter) hasSizes(m *move) bool {
 // fits reports whether the target has space for a move, after all others that are headed there.
 func (s *starter) fits(m *move) bool {
 	limit := s.lowPercent
-	otherLost := s.lostOf(s.Image.Partition(m.Partition), lists.Without(m.From, m.Source))
-	counted := lists.Without(m.From, otherLost...)
+	otherLost := s.lostOf(s.Image.Partition(m.Partition), order.Without(m.From, m.Source))
+	counted := order.Without(m.From, otherLost...)
 	losesRack := s.countRacks(replaced(counted, m.Source, m.Target)) < s.countRacks(counted)
 	if m.Reason == placement.ForRacks || (m.Reason == placement.ForReplication && !losesRack) {
 		limit = s.highPercent
@@ -202,7 +202,7 @@ func (s *starter) start(m *move, in *intent) progress {
 		s.copying[m.Target] = true
 	} else {
 		in.from = replaced(in.from, m.Source, m.Target)
-		if len(lists.Without(in.to, in.from...)) == 0 {
+		if len(order.Without(in.to, in.from...)) == 0 {
 			in.from = in.to
 		}
 		change := s.reassign(m.Partition, in.from)

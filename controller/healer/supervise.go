@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/placement"
 )
 
@@ -36,7 +36,7 @@ func (h *Healer) superviseMoves() (records []record.Record) {
 		} else if cause := h.whyFailed(m, p); cause != "" {
 			records = append(records, h.cancel(m, cause)...)
 			h.plan.postpone(m.Partition.Topic)
-			h.failing = append(lists.Without(h.failing, m.Partition.Topic), m.Partition.Topic)
+			h.failing = append(order.Without(h.failing, m.Partition.Topic), m.Partition.Topic)
 			h.backoffs = append(h.backoffs,
 				backoff{arrival{m.Partition, m.Target}, h.Now.Plus(2 * h.stallTime())})
 		} else {

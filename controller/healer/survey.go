@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
@@ -126,7 +126,7 @@ func awaitedBy(p *image.Partition) []kafka.BrokerID {
 	if len(p.RemovingReplicas) > len(p.AddingReplicas) {
 		needed = targetOf(p)
 	}
-	return lists.Without(needed, p.ISR...)
+	return order.Without(needed, p.ISR...)
 }
 
 // awaitsSpace reports whether a full disk keeps a replica out of the ISR that a reassignment needs.
@@ -211,7 +211,7 @@ func (s *survey) restrict(entry *placement.Partition, id kafka.TopicPartition, m
 	if marks.cancelled.Has(id.Partition) {
 		s.plan.cancelled = append(s.plan.cancelled, id)
 	}
-	if len(lists.Without(entry.Avoid, entry.Replicas...)) < len(entry.Avoid) {
+	if len(order.Without(entry.Avoid, entry.Replicas...)) < len(entry.Avoid) {
 		entry.Freedom = placement.Pinned // a move between directories has failed
 	}
 	var kind healing.ObstacleKind
@@ -244,5 +244,5 @@ func targetOf(p *image.Partition) []kafka.BrokerID {
 	if len(p.RemovingReplicas) == 0 {
 		return p.Replicas
 	}
-	return lists.Without(p.Replicas, p.RemovingReplicas...)
+	return order.Without(p.Replicas, p.RemovingReplicas...)
 }

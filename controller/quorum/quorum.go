@@ -224,8 +224,8 @@ func (q *Quorum) Leader() kafka.BrokerID { return q.node.State().Leader }
 // Epoch returns the highest epoch that the node has seen.
 func (q *Quorum) Epoch() kafka.LeaderEpoch { return q.node.State().Epoch }
 
-// AnnouncedState returns the election state that other nodes may have seen. That state is always on disk
-// already.
+// AnnouncedState returns the election state that other nodes may have seen. That state is always on
+// disk already.
 func (q *Quorum) AnnouncedState() raft.State { return q.visible }
 
 // Idle reports whether the node has finished its work and is waiting for an event.

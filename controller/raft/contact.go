@@ -16,9 +16,9 @@ func (n *Node) HasLeader(now kafka.Instant) bool {
 	return n.Role() == Leader
 }
 
-// ExtendTimeouts extends the fetch timeouts of a leader or follower by stall, the time since the last Step
-// during which this node could not process messages. Silence during a local stall is no evidence
-// that a peer has failed.
+// ExtendTimeouts extends the fetch timeouts of a leader or follower by stall, the time since the
+// last Step during which this node could not process messages. Silence during a local stall is no
+// evidence that a peer has failed.
 func (n *Node) ExtendTimeouts(stall time.Duration) {
 	switch role := n.role.(type) {
 	case *leader:

@@ -4,8 +4,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Event is an input to Step: RequestReceived, ResponseReceived, Failed, Flushed, Appended, VotersAppended,
-// SnapshotPart, Change, Resign, or nil if only time has passed.
+// Event is an input to Step: RequestReceived, ResponseReceived, Failed, Flushed, Appended,
+// VotersAppended, SnapshotPart, Change, Resign, or nil if only time has passed.
 type Event interface{ event() }
 
 // RequestReceived delivers a request. Tag identifies it in the Reply.

@@ -71,8 +71,8 @@ func (m TransactionMarker) Append(dst []byte) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(m.CoordinatorEpoch))
 }
 
-// ReadTransactionMarker decodes the value of an Abort or Commit record. It ignores trailing fields from
-// later versions.
+// ReadTransactionMarker decodes the value of an Abort or Commit record. It ignores trailing fields
+// from later versions.
 func ReadTransactionMarker(r Record) (TransactionMarker, error) {
 	if len(r.Value) < transactionMarkerSize {
 		return TransactionMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
@@ -103,8 +103,8 @@ func ReadEnd(b Batch) (m TransactionMarker, kind ControlType, ok bool) {
 	return m, kind, err == nil
 }
 
-// BuildTransactionMarker builds a transaction marker: a transactional control batch with one record, the
-// producer's ID and epoch, and no sequence number.
+// BuildTransactionMarker builds a transaction marker: a transactional control batch with one
+// record, the producer's ID and epoch, and no sequence number.
 func BuildTransactionMarker(
 	kind ControlType, m TransactionMarker,
 	id kafka.ProducerID, epoch kafka.ProducerEpoch, timestamp kafka.Timestamp,

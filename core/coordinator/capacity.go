@@ -20,8 +20,9 @@ type Capacity struct {
 	scratch     []byte
 }
 
-// NewCapacity returns a Capacity for d, given the partition's batch size limit. The Capacity is full at half
-// that limit at the latest, so a caller can safely add a few records after each call to Full.
+// NewCapacity returns a Capacity for d, given the partition's batch size limit. The Capacity is
+// full at half that limit at the latest, so a caller can safely add a few records after each call
+// to Full.
 func NewCapacity(d *Decision, batchBytesMax int) *Capacity {
 	return &Capacity{d: d, limit: min(bytesMax, batchBytesMax/2)}
 }

@@ -14,8 +14,8 @@ type Decision struct {
 	// Producer, if set, is the producer whose open transaction contains Records. The records are then
 	// passed to ApplyOpen instead of Apply.
 	Producer *Producer
-	// Responses are sent once Records and all previously applied records are durable, because a response
-	// may depend on either.
+	// Responses are sent once Records and all previously applied records are durable, because a
+	// response may depend on either.
 	Responses []Response
 	// Volatile is set if the step also changed in-memory state, such as pending rebalance requests and
 	// their deadlines. If the write then fails, the machine no longer matches its log and must be

@@ -36,8 +36,8 @@ type Network interface {
 	// Listen accepts connections on an address. All shards of a node listen on the same address, and
 	// connections are distributed among them. Port 0 selects a free port; see Listener.Address.
 	Listen(at Address, options Options, handler ConnHandler) (Listener, error)
-	// Dial connects to another node, blocking until the deadline at most. ConnHandler.Opened is not called
-	// for outbound connections.
+	// Dial connects to another node, blocking until the deadline at most. ConnHandler.Opened is not
+	// called for outbound connections.
 	Dial(t *task.Task, to Address, options Options, handler ConnHandler, deadline kafka.Instant) (Conn, error)
 	// LimitConnections limits the node's inbound connections across all shards and listeners, in total
 	// and per host. New connections over a limit are closed immediately; existing ones are kept. There
@@ -73,8 +73,8 @@ type Options struct {
 	// them are closed with ErrEvicted.
 	InitialFrameBytesMax int
 	// TLS is the name of the listener whose certificates and TLS settings to use, or empty for
-	// plaintext. ConnHandler.Opened is called, and Dial returns, after the handshake. The simulator does not
-	// encrypt.
+	// plaintext. ConnHandler.Opened is called, and Dial returns, after the handshake. The simulator
+	// does not encrypt.
 	TLS string
 	// Listener is the name by which ConnectionOverrides refer to a listener.
 	Listener string
@@ -95,8 +95,8 @@ func (o *Options) InitialBufferedBytesMax() int64 {
 // FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
 type FrameLimiter interface {
 	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. The new limit covers all
-	// frames not yet delivered, because a frame's length is checked only after ConnHandler.Received has
-	// returned for the previous frame, and never while the connection is paused.
+	// frames not yet delivered, because a frame's length is checked only after ConnHandler.Received
+	// has returned for the previous frame, and never while the connection is paused.
 	LiftFrameLimit()
 }
 

@@ -7,13 +7,13 @@ type TransferConn interface {
 	InTransit() (sending, receiving int64)
 }
 
-// StreamingConnHandler is implemented by a ConnHandler that processes frames while they arrive. The network calls
-// its methods only if Options.BufferedBytesMax is 0, and may skip them for a frame that arrives in
-// one piece.
+// StreamingConnHandler is implemented by a ConnHandler that processes frames while they arrive. The
+// network calls its methods only if Options.BufferedBytesMax is 0, and may skip them for a frame
+// that arrives in one piece.
 type StreamingConnHandler interface {
 	// FrameBuffer returns a buffer of size bytes to read the next frame into, or nil to use a pooled
-	// buffer. The network writes to the buffer until the frame is passed to ConnHandler.Received or the
-	// connection closes.
+	// buffer. The network writes to the buffer until the frame is passed to ConnHandler.Received or
+	// the connection closes.
 	FrameBuffer(size int) []byte
 	// FrameProgress is called with the filled part of the buffer from FrameBuffer whenever more bytes
 	// may have arrived.

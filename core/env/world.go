@@ -21,8 +21,8 @@ type World struct {
 	LogDirs []LogDir
 	Shards  Shards
 	Trace   Trace
-	// OnWorker runs CPU-bound work on a worker thread, if one is available, and blocks the task until it
-	// completes. Other tasks run in the meantime. The work must not use the World, or any data that
+	// OnWorker runs CPU-bound work on a worker thread, if one is available, and blocks the task until
+	// it completes. Other tasks run in the meantime. The work must not use the World, or any data that
 	// other code accesses before OnWorker returns. If the task is cancelled, the work may continue.
 	//
 	// Small steps on the shard are no substitute: on a busy CPU the kernel deschedules a thread

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/internal/chunked"
+	"odradek/core/internal/fileio"
 	"odradek/core/task"
 )
 
@@ -109,7 +109,7 @@ func (b *base) mark() string { return fmt.Sprintf("%d-%08x", b.run.Number, b.sum
 func (b *base) write(
 	t *task.Task, disk env.Disk, name, temporary string, states iter.Seq[Entry],
 ) error {
-	return chunked.Replace(t, disk, name, temporary, func(w *chunked.Writer) error {
+	return fileio.ReplaceChunked(t, disk, name, temporary, func(w *fileio.ChunkWriter) error {
 		var entriesSum uint32
 		add := func(piece []byte) {
 			entriesSum = crc32.Update(entriesSum, castagnoli(), piece)
@@ -183,7 +183,7 @@ func scanBase(t *task.Task, disk env.Disk, name string, visit func(chunk []byte)
 	}
 	b := base{name: name, length: size - baseHeaderSize}
 	var header []byte
-	err = chunked.Read(t, file, func(chunk []byte) {
+	err = fileio.ReadChunked(t, file, func(chunk []byte) {
 		if header == nil {
 			header = slices.Clone(chunk[:baseHeaderSize])
 			b.sum = crc32.Checksum(header[:60], castagnoli())

@@ -14,7 +14,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 // ending is how a journal's run ends.
@@ -334,6 +334,6 @@ func TestTranscript(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	golden.Check(t, "testdata/transcript.txt", strings.Join(lines, "\n")+"\n")
+	script.Check(t, "testdata/transcript.txt", strings.Join(lines, "\n")+"\n")
 	loop.Close()
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/internal/chunked"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
@@ -155,7 +155,7 @@ func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err erro
 		j.files.Broadcast()
 	}()
 	var unreadable error
-	err = chunked.Replace(t, j.disk, lost[0], baseNewName, func(w *chunked.Writer) error {
+	err = fileio.ReplaceChunked(t, j.disk, lost[0], baseNewName, func(w *fileio.ChunkWriter) error {
 		w.Append(intact.header())
 		unreadable = intact.reread(t, j.disk, w.Append)
 		return unreadable

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/task"

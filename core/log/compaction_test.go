@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
 
@@ -142,7 +142,7 @@ func TestCompactionTranscript(t *testing.T) {
 		disk.Before = nil
 		r.heading("the log: " + dump(t, tt, l))
 	})
-	golden.Check(t, "testdata/compaction.txt", strings.Join(r.lines, "\n")+"\n")
+	script.Check(t, "testdata/compaction.txt", strings.Join(r.lines, "\n")+"\n")
 }
 
 func TestCleanableRange(t *testing.T) {

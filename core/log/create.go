@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"

@@ -2,8 +2,8 @@ package log
 
 import (
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"
 )

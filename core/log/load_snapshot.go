@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"

@@ -7,9 +7,8 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/internal/chunked"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
@@ -242,8 +241,8 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	var unreadable error
-	err = chunked.Replace(t, m.target.Disk, name, name+".tmp", func(w *chunked.Writer) error {
-		unreadable = chunked.Read(t, file, w.Append)
+	err = fileio.ReplaceChunked(t, m.target.Disk, name, name+".tmp", func(w *fileio.ChunkWriter) error {
+		unreadable = fileio.ReadChunked(t, file, w.Append)
 		return unreadable
 	})
 	if unreadable != nil {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"

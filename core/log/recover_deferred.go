@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
 )

@@ -3,8 +3,8 @@ package log
 import (
 	"fmt"
 
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
 )

@@ -6,7 +6,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
-	"odradek/core/log/logholes"
 )
 
 // checkComplete fails if a log without a State has lost records. It compares the scanned segments
@@ -14,7 +13,7 @@ import (
 // directory. If only the oldest segments are missing, it sets l.deletedEnd instead.
 //
 // A crash removes the clean shutdown from this evidence, even for a log that was already offline.
-func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes.Segment) error {
+func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []ListedSegment) error {
 	if l.Partition.Topic == kafka.MetadataTopicID() {
 		return nil // see checkScannedMetadata
 	}
@@ -25,7 +24,7 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 		// topic. The recovery point is ambiguous, so skip the check.
 		return nil
 	}
-	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
+	evidence := Listing{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
 		RecoveryPoint: int64(l.checkpointed.recoveryPoint), Start: int64(l.checkpointed.logStartOffset)}
 	for _, e := range list {
 		evidence.Files = append(evidence.Files, e.Name)

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/order"

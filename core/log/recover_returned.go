@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"odradek/core/batch"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/logstate"
 )
 

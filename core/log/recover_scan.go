@@ -11,15 +11,14 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
-	"odradek/core/log/logholes"
 )
 
 // readDirectories matches the entries of the log directory to logs.
@@ -377,14 +376,14 @@ func (r *recovery) scanFiles(l *RecoveredLog, expected Left) error {
 }
 
 // scanSegments reads the segments of a log without a State into its chain.
-func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]logholes.Segment, error) {
+func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]ListedSegment, error) {
 	if len(bases) == 0 {
 		return nil, nil
 	}
 	if err := r.producersAt(l, bases[0]); err != nil {
 		return nil, err
 	}
-	var scanned []logholes.Segment
+	var scanned []ListedSegment
 	c := l.chain
 	for i, base := range bases {
 		s := segment.New(r.files, l.Dir, base)
@@ -415,7 +414,7 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 			s.Seal()
 		}
 		scanned = append(scanned,
-			logholes.Segment{Base: int64(base), Next: int64(s.Next), Keyless: keyless})
+			ListedSegment{Base: int64(base), Next: int64(s.Next), Keyless: keyless})
 	}
 	return scanned, nil
 }

@@ -11,9 +11,9 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"

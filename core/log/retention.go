@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"

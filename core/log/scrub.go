@@ -4,8 +4,8 @@ import (
 	"errors"
 	"math"
 
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )

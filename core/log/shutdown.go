@@ -8,9 +8,9 @@ import (
 
 	"odradek/core/base/textsum"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )

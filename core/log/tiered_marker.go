@@ -6,8 +6,8 @@ import (
 
 	"odradek/core/base/textsum"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
 )

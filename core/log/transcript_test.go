@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 // transcript records the disk operations of a test.
@@ -65,7 +65,7 @@ func TestTranscript(t *testing.T) {
 			tt.Yield()
 		}
 	})
-	golden.Check(t, "testdata/transcript.txt", strings.Join(r.lines, "\n")+"\n")
+	script.Check(t, "testdata/transcript.txt", strings.Join(r.lines, "\n")+"\n")
 }
 
 // exerciseLog creates a log, and appends, rolls, deletes and truncates.

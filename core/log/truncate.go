@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/digest"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/producer"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/log/internal/fileio"
+	"odradek/core/internal/fileio"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )

@@ -7,10 +7,10 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"

@@ -25,8 +25,8 @@ const (
 	sessionMarginMax = time.Second
 )
 
-// Authenticator authenticates a connection, using send for its requests. It returns the session lifetime in
-// milliseconds, or 0 for no limit.
+// Authenticator authenticates a connection, using send for its requests. It returns the session
+// lifetime in milliseconds, or 0 for no limit.
 type Authenticator func(send func(kmsg.Request) (kmsg.Response, error)) (sessionMs int64, err error)
 
 // Prepare obtains credentials from an outside service, and returns a Authenticator for one use.

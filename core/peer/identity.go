@@ -38,8 +38,8 @@ func (p *Peer) ExpectLazily(clusterID string, id kafka.BrokerID) *Peer {
 	return p.Expect(clusterID, id)
 }
 
-// responded records a response to Request. After a connection's first response, it starts the identity
-// check that ExpectLazily deferred.
+// responded records a response to Request. After a connection's first response, it starts the
+// identity check that ExpectLazily deferred.
 func (p *Peer) responded(c *connection, timeout time.Duration) {
 	if c.responded {
 		return

@@ -37,8 +37,8 @@ var errInterrupted = errors.New("interrupted")
 type Peer struct {
 	// Authenticator, if set, is called for each new connection, and again before its session expires.
 	Authenticator Authenticator
-	// Prepare replaces Authenticator if the credentials come from an outside service. While it fails, an open
-	// connection is used until its session ends.
+	// Prepare replaces Authenticator if the credentials come from an outside service. While it fails,
+	// an open connection is used until its session ends.
 	Prepare Prepare
 	// TLS is passed as env.Options.TLS when the Peer dials.
 	TLS string
@@ -194,7 +194,8 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 	}
 }
 
-// connection is one connection to a peer. It implements env.ConnHandler, the network's callback interface.
+// connection is one connection to a peer. It implements env.ConnHandler, the network's callback
+// interface.
 type connection struct {
 	peer    *Peer
 	conn    env.Conn
@@ -208,8 +209,8 @@ type connection struct {
 	session
 	// expiresAt is when the connection is replaced; see unverifiedLifetime.
 	expiresAt kafka.Instant
-	// responded is set by the first response to Request. served is set once that response is known to come
-	// from the expected node.
+	// responded is set by the first response to Request. served is set once that response is known to
+	// come from the expected node.
 	responded, served bool
 }
 

@@ -16,7 +16,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
 
@@ -60,7 +60,7 @@ func TestFormatIsWrittenUnchanged(t *testing.T) {
 			fmt.Fprintf(&text, "%s %s", key, data)
 		}
 	}
-	golden.Check(t, formatFile, text.String())
+	script.Check(t, formatFile, text.String())
 }
 
 // frozenWorld returns a store with the objects of formatFile.

@@ -12,7 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 	"odradek/sim/simobjects"
 )
@@ -57,7 +57,7 @@ func TestIndexLooksLikeTransactionsWithoutRecords(t *testing.T) {
 		m, e := w.indexed(t)
 		data = w.store.Peek(m.Key(e.Name))
 	})
-	golden.Check(t, "testdata/indexed-segment.txt", hex.Dump(data))
+	script.Check(t, "testdata/indexed-segment.txt", hex.Dump(data))
 
 	// This is how release 0.4 reads a trailer.
 	want := openTransactions()

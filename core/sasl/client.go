@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// ErrRejected is wrapped in the error that Authenticator returns if the server rejects the credentials or
-// the mechanism.
+// ErrRejected is wrapped in the error that Authenticator returns if the server rejects the
+// credentials or the mechanism.
 var ErrRejected = errors.New("authentication failed")
 
 // acknowledgeRejection is the client's reply to an OAUTHBEARER error status (RFC 7628).
@@ -36,8 +36,8 @@ type Client struct {
 	Request func(kmsg.Request) (kmsg.Response, error)
 }
 
-// Authenticate authenticates with SaslHandshake and SaslAuthenticate. It returns the session lifetime in
-// milliseconds, or 0 for no limit.
+// Authenticate authenticates with SaslHandshake and SaslAuthenticate. It returns the session
+// lifetime in milliseconds, or 0 for no limit.
 func (c Client) Authenticate() (sessionMs int64, err error) {
 	response, err := c.Request(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
 	if err != nil {

@@ -31,8 +31,8 @@ func (r Permissions) On(resource acl.ResourceType) acl.Operation {
 	return 0
 }
 
-// PermissionsOf returns the permissions that an API requires. For an API without an entry it returns the
-// zero value, which allows only super users.
+// PermissionsOf returns the permissions that an API requires. For an API without an entry it
+// returns the zero value, which allows only super users.
 func PermissionsOf(key int16) Permissions {
 	if key < 0 || int(key) >= len(permissions) {
 		return Permissions{}

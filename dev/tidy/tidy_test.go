@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 func TestNewExemptionMustBeListed(t *testing.T) {
@@ -184,7 +184,7 @@ func goldenFixture(t *testing.T, name, got string) {
 	if got == want {
 		return
 	}
-	if !golden.Rewriting() {
+	if !script.Rewriting() {
 		t.Fatalf("%s: got\n%s\nwant\n%s", name, got, want)
 	}
 	var out strings.Builder

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 const historiesFile = "testdata/histories.txt"
@@ -16,7 +16,7 @@ const historiesFile = "testdata/histories.txt"
 // of them.
 func TestHistories(t *testing.T) {
 	fired := map[string]bool{}
-	golden.Cases(t, historiesFile, func(title, script string) string {
+	script.Cases(t, historiesFile, func(title, script string) string {
 		h, err := parseHistory(script)
 		if err != nil {
 			t.Fatalf("%s: %v", title, err)

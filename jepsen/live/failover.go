@@ -65,8 +65,8 @@ type failoverRun struct {
 // [Failover.Compare] for ordinary clients. It returns an error if a record fails permanently or the
 // cluster does not recover.
 //
-// On two cores, the median pause was 1.5 s for LeaderIsolated, 0.2 s for ControllerKilled and 0.08 s
-// for Restarted.
+// On two cores, the median pause was 1.5 s for LeaderIsolated, 0.2 s for ControllerKilled and 0.08
+// s for Restarted.
 func (f Failover) Run(ctx context.Context) (rounds []Paused, err error) {
 	err = f.withCluster(ctx, func(ctx context.Context, r *failoverRun) error {
 		records, err := startRecordsProbe(ctx, r.cluster.bootstrap())

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/client/truncation"
+	"odradek/client/gateway/franz"
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
@@ -58,7 +58,7 @@ func (r *committedReader) run(ctx context.Context) {
 func (r *committedReader) record(p kgo.FetchPartition) {
 	from := r.next[p.Partition]
 	transient := r.foreign && retriable(p.Err)
-	if isBrokerError(p.Err) && !transient && !truncation.Harmless(p.Err, int64(from)) {
+	if isBrokerError(p.Err) && !transient && !franz.IsHarmlessTruncation(p.Err, int64(from)) {
 		r.recorder.addViolation(fmt.Sprintf(
 			"a read_committed consumer of %s-%d received an unexpected error "+
 				"at offset %d: %v",

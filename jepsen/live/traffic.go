@@ -52,8 +52,8 @@ type Traffic struct {
 	ConsumerProtocol, ShareGroup bool
 	// DeadLetters makes the share group reject some jobs, each of which must get a dead letter.
 	DeadLetters bool
-	// IsExpected, if not nil, reports whether an unexpected error of a transactional client comes from a
-	// known fault of Apache Kafka. The transaction's outcome is still checked.
+	// IsExpected, if not nil, reports whether an unexpected error of a transactional client comes from
+	// a known fault of Apache Kafka. The transaction's outcome is still checked.
 	IsExpected func(error) bool
 
 	target       target

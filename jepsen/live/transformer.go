@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/client/truncation"
+	"odradek/client/gateway/franz"
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
 	"odradek/netio/wait"
@@ -72,7 +72,7 @@ func (f *transformer) transform(ctx context.Context) bool {
 	defer cancel()
 	fetches := f.session.PollRecords(polling, 1+f.random.IntN(transformsMax))
 	fetches.EachError(func(_ string, partition int32, err error) {
-		if !truncation.Harmless(err, f.next[partition]) {
+		if !franz.IsHarmlessTruncation(err, f.next[partition]) {
 			f.recorder.checkTransactionError(f.id, err)
 		}
 	})

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 	"odradek/lab/player"
 	"odradek/lab/scenario"
@@ -75,7 +75,7 @@ func TestManual(t *testing.T) {
 	blocks := strings.Split(string(suite.Must(os.ReadFile(path))), "```\n")
 	blocks[1] = file.Text
 	blocks[3] = storyOf(suite.Must(player.Play(t.Context(), file, player.Options{})))
-	golden.Check(t, path, strings.Join(blocks, "```\n"))
+	script.Check(t, path, strings.Join(blocks, "```\n"))
 }
 
 // On a 2 GHz Xeon, starting three nodes takes about 16 ms, and lost-write.scenario 23 ms. The disks

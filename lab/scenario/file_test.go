@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
 
@@ -26,7 +26,7 @@ func describe(f *File) string {
 
 // A case's title may end with overrides.
 func TestParse(t *testing.T) {
-	golden.Cases(t, "testdata/parse.txt", func(title, text string) string {
+	script.Cases(t, "testdata/parse.txt", func(title, text string) string {
 		f, err := Parse("file", text, strings.Split(title, " --set ")[1:])
 		if err != nil {
 			return err.Error()

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 	"odradek/lab/protocols"
 )
@@ -49,7 +49,7 @@ func TestReferencePage(t *testing.T) {
 			writeRow(&page, "`"+form.Usage()+"`", conditionSummary(form), "`"+form.Example+"`")
 		}
 	}
-	golden.Check(t, path, head+marker+page.String())
+	script.Check(t, path, head+marker+page.String())
 }
 
 func conditionSummary(form *Form) string {

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/sim/simsettings"
+	"odradek/sim/cluster"
 )
 
 // BrokerSettings returns the settings of every node: those in which a scenario differs from a real
@@ -65,7 +65,7 @@ func brokerSetting(name, value string) (string, error) {
 	if statement := replacedSettings[name]; statement != "" {
 		return "", errors.New(name + " does not apply to a scenario; use " + statement)
 	}
-	if err := simsettings.CheckChangeable(name); err != nil {
+	if err := cluster.CheckChangeable(name); err != nil {
 		return "", err
 	}
 	if definition, ok := config.Broker(name); ok {

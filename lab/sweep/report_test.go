@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 	"odradek/lab/player/clients/ledger"
 )
@@ -58,7 +58,7 @@ func TestIncompleteFigures(t *testing.T) {
 	suite.NoError(t, r.Runs().WriteCSV(&out))
 	out.WriteString("\n")
 	suite.NoError(t, r.Runs().WriteJSON(&out))
-	golden.Check(t, "testdata/incomplete.txt", out.String())
+	script.Check(t, "testdata/incomplete.txt", out.String())
 }
 
 func TestFigureMarksIncompletePoints(t *testing.T) {

@@ -155,8 +155,8 @@ func (c *checker) branchesByClass(u *union) map[int][]int {
 	return byClass
 }
 
-// isDistinguishable reports whether other requires a property that t does not declare, or forbids one that
-// it does.
+// isDistinguishable reports whether other requires a property that t does not declare, or forbids
+// one that it does.
 func (c *checker) isDistinguishable(t term, other node) bool {
 	if c.strict || t.kinds != objects {
 		return false

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/protocol/originheader"
 	"odradek/schema"
 )
 
@@ -21,7 +20,7 @@ import (
 //
 //	"~" | checksum (8 hex digits) | fingerprint (16 hex digits) | context | ";"
 //
-// The checksum covers the ID and the payload; see package originheader.
+// The checksum covers the ID and the payload; see schema.SealOrigin.
 type Origin struct {
 	Fingerprint Fingerprint
 	// Context is where the producer's schemas are expected after an import, such as ".east".
@@ -29,8 +28,8 @@ type Origin struct {
 }
 
 const (
-	keyOrigin   = KeyHeader + originheader.Suffix
-	valueOrigin = ValueHeader + originheader.Suffix
+	keyOrigin   = KeyHeader + schema.OriginSuffix
+	valueOrigin = ValueHeader + schema.OriginSuffix
 	originEnd   = ';'
 )
 
@@ -101,8 +100,8 @@ func (e *Entry) Fingerprint() Fingerprint { return FingerprintOf(e.source) }
 // Append appends the value of the OriginHeader. The header is the result of Header.
 func (o Origin) Append(dst, data, header []byte) []byte {
 	start := len(dst)
-	dst = append(dst, originheader.Unsealed...)
-	originheader.Seal(dst[start:], data, header)
+	dst = append(dst, schema.UnsealedOrigin...)
+	schema.SealOrigin(dst[start:], data, header)
 	dst = hex.AppendEncode(dst, o.Fingerprint[:])
 	dst = append(dst, o.Context...)
 	return append(dst, originEnd)
@@ -111,7 +110,7 @@ func (o Origin) Append(dst, data, header []byte) []byte {
 // OriginOf returns the Origin of a record's key or value.
 func OriginOf[H ~recordHeader](headers []H, key bool, data []byte) Origin {
 	value := lastHeader(headers, OriginHeader(key))
-	if value == nil || !originheader.Describes(value, data, Header(headers, key)) {
+	if value == nil || !schema.OriginDescribes(value, data, Header(headers, key)) {
 		return Origin{}
 	}
 	origin, _ := CutOrigin(value)
@@ -128,9 +127,9 @@ func DecodedOrigin[H ~recordHeader](headers []H, key bool) Origin {
 func IsStaleOrigin[H ~recordHeader](header H, headers []H, key, value []byte) bool {
 	switch h := recordHeader(header); h.Key {
 	case keyOrigin:
-		return !originheader.Describes(h.Value, key, Header(headers, true))
+		return !schema.OriginDescribes(h.Value, key, Header(headers, true))
 	case valueOrigin:
-		return !originheader.Describes(h.Value, value, Header(headers, false))
+		return !schema.OriginDescribes(h.Value, value, Header(headers, false))
 	}
 	return false
 }
@@ -138,9 +137,9 @@ func IsStaleOrigin[H ~recordHeader](header H, headers []H, key, value []byte) bo
 // CutOrigin splits data in front of which a caller may have put the value of its OriginHeader. That
 // caller verifies the checksum.
 func CutOrigin(data []byte) (origin Origin, rest []byte) {
-	const start = len(originheader.Unsealed)
+	const start = len(schema.UnsealedOrigin)
 	const end = start + 2*len(origin.Fingerprint)
-	if len(data) < end || data[0] != originheader.Unsealed[0] {
+	if len(data) < end || data[0] != schema.UnsealedOrigin[0] {
 		return Origin{}, data
 	}
 	name, rest, found := bytes.Cut(data[end:], []byte{originEnd})

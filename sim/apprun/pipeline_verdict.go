@@ -79,8 +79,8 @@ func (t *pipelineTest) share(n int) string {
 	return fmt.Sprintf("%d of %d input records", n, t.expected)
 }
 
-// checkOutput is the built-in check. The error is a *Violation if the application is at fault. Any other
-// error means that nothing was proved.
+// checkOutput is the built-in check. The error is a *Violation if the application is at fault. Any
+// other error means that nothing was proved.
 func (t *pipelineTest) checkOutput(out *scan) (*Counts, error) {
 	lost := t.lost(out)
 	duplicated := t.where(func(in *input) bool { return out.copies[in.index].committed > 1 })

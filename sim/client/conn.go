@@ -35,8 +35,8 @@ type Options struct {
 	// Healed reports whether all faults have ended. A connection opened after that is called sound:
 	// the broker must respond to every request on it. If Healed is nil, no connection is sound.
 	Healed func() bool
-	// CredentialsAt returns the credentials that Dial uses for an address. A nil function or result disables
-	// authentication.
+	// CredentialsAt returns the credentials that Dial uses for an address. A nil function or result
+	// disables authentication.
 	CredentialsAt func(env.Address) *config.Login
 	// Stamp returns the sequence numbers for requests and responses; see Call. Required.
 	Stamp func() int64
@@ -298,8 +298,8 @@ func (c *Conn) end(cause error) {
 	}
 }
 
-// connHandler implements env.ConnHandler, the callbacks through which the network reports a connection's events.
-// It is a separate type so that Conn does not export them.
+// connHandler implements env.ConnHandler, the callbacks through which the network reports a
+// connection's events. It is a separate type so that Conn does not export them.
 type connHandler Conn
 
 // Opened implements env.ConnHandler.

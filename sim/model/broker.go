@@ -30,8 +30,8 @@ type Broker struct {
 	// Levels holds the feature levels that requests have set.
 	Levels Settings
 	// Apache is set if the broker is Apache Kafka, from which Odradek deliberately differs
-	// (jepsen/oracle/differences.txt). If it is set, package generate avoids requests that Apache Kafka
-	// handles badly, and the order of lists in responses is not checked.
+	// (jepsen/oracle/differences.txt). If it is set, package generate avoids requests that Apache
+	// Kafka handles badly, and the order of lists in responses is not checked.
 	Apache bool
 }
 

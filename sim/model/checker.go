@@ -14,16 +14,16 @@ import (
 // responses.
 const statesMax = 256
 
-// triedMax is the limit on Checker.tried. Above it, the checker must be reset with Reset. Most clients
-// stay within a few hundred. Without the limit, checking would get slower and slower for a client
-// that never learns the outcome of some requests.
+// triedMax is the limit on Checker.tried. Above it, the checker must be reset with Reset. Most
+// clients stay within a few hundred. Without the limit, checking would get slower and slower for a
+// client that never learns the outcome of some requests.
 const triedMax = 5000
 
 // Checker checks the responses that one client receives.
 //
-// A sequential client calls OnResponse for each request. A client with concurrent requests on several
-// connections also calls Sent. Checking is then deferred until no request is in flight, because
-// only then are all outcomes and their possible orders known.
+// A sequential client calls OnResponse for each request. A client with concurrent requests on
+// several connections also calls Sent. Checking is then deferred until no request is in flight,
+// because only then are all outcomes and their possible orders known.
 type Checker struct {
 	broker Broker
 	// states holds all states consistent with the responses so far.
@@ -114,8 +114,8 @@ func (j *Checker) Sent(x *Exchange) {
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// OnResponse records a response. An error describes a mismatch in this response or in an earlier one
-// whose check was deferred. The checker then continues as if the correct response had arrived.
+// OnResponse records a response. An error describes a mismatch in this response or in an earlier
+// one whose check was deferred. The checker then continues as if the correct response had arrived.
 func (j *Checker) OnResponse(x *Exchange) error {
 	j.end(x)
 	j.lastAlive = max(j.lastAlive, x.Called)
@@ -123,8 +123,8 @@ func (j *Checker) OnResponse(x *Exchange) error {
 	return j.checkPending()
 }
 
-// OnNoResponse records a request whose response is missing or inconclusive. It may have been applied,
-// may be applied later, or may never be.
+// OnNoResponse records a request whose response is missing or inconclusive. It may have been
+// applied, may be applied later, or may never be.
 func (j *Checker) OnNoResponse(x *Exchange) error {
 	j.end(x)
 	if x.Seen != nil {

@@ -20,6 +20,6 @@
 // table (core/metadata/config). It is tested against Apache Kafka's recorded responses to the
 // jepsen/oracle scripts.
 //
-// Read kafka.go first, then topics.go and checker.go. sim/model/generate generates the requests. See also
-// docs/internals/simulation.md.
+// Read kafka.go first, then topics.go and checker.go. sim/model/generate generates the requests.
+// See also docs/internals/simulation.md.
 package model

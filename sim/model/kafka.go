@@ -48,8 +48,8 @@ type Kafka struct {
 	// Late holds the requests that have been sent but not applied in this state. Each may be applied
 	// at any time.
 	Late []*Exchange
-	// Delivered holds the responses to waiting requests, such as JoinGroup, that the broker has sent in
-	// this state but that the checker has not yet compared with the observed ones.
+	// Delivered holds the responses to waiting requests, such as JoinGroup, that the broker has sent
+	// in this state but that the checker has not yet compared with the observed ones.
 	Delivered []Delivered
 	// Broken describes a rule that the last response violates, such as a fetch size limit. It covers
 	// the parts of a response for which there is no single expected value.
@@ -72,8 +72,8 @@ func (k *Kafka) recordViolation(rule string) {
 // New returns the state of a broker on which no name starts with prefix.
 func New(prefix string, broker Broker) *Kafka { return &Kafka{Prefix: prefix, Broker: broker} }
 
-// Respond applies a request and returns the expected response. It returns nil for an API that is not
-// modelled, and a deferredResponse for a request that waits for other requests.
+// Respond applies a request and returns the expected response. It returns nil for an API that is
+// not modelled, and a deferredResponse for a request that waits for other requests.
 func (k *Kafka) Respond(x *Exchange) kmsg.Response {
 	k.Broken, k.Now = "", max(k.Now, x.WallUntil)
 	k.observeTrough(x.WallFrom)

@@ -7,9 +7,9 @@ import (
 )
 
 // The checker assumes a background event, such as a session or transaction timeout, only when a
-// response requires it. A later response may prove that the event happened earlier. The checker then
-// looks back: it replays the recent history, trying every possible background event in the affected
-// group or transaction.
+// response requires it. A later response may prove that the event happened earlier. The checker
+// then looks back: it replays the recent history, trying every possible background event in the
+// affected group or transaction.
 
 const (
 	// pastMax is the minimum number of moments kept in the history. The history grows to twice that
@@ -38,8 +38,8 @@ func (j *Checker) remember(m moment) {
 }
 
 // shallowCopies returns copies of states that can be checked without affecting the originals. A
-// shallow copy is enough, because the checker modifies only top-level fields and the slices Late and
-// Delivered in place.
+// shallow copy is enough, because the checker modifies only top-level fields and the slices Late
+// and Delivered in place.
 func shallowCopies(states []*Kafka) []*Kafka {
 	same := make([]*Kafka, len(states))
 	for i, k := range states {
@@ -85,8 +85,8 @@ func (j *Checker) lookBackInEach(names []string, x *Exchange) bool {
 }
 
 // resume checks x's response again, against the states before the last moment, which a replay may
-// have replaced. The states consistent with the response become the checker's states. resume returns
-// true if there is such a state, and also if there are too many states to decide.
+// have replaced. The states consistent with the response become the checker's states. resume
+// returns true if there is such a state, and also if there are too many states to decide.
 func (j *Checker) resume(x *Exchange) bool {
 	states := eachExplained(shallowCopies(j.past[len(j.past)-1].states), x)
 	if len(states) > 0 {

@@ -18,8 +18,8 @@ type Log struct {
 	// Start is the log start offset and End the log end offset.
 	Start, End kafka.Offset
 	// StartMost is the highest offset to which retention may have advanced the log start offset.
-	// StartReported is the last log start offset that a response reported; it lags behind Start until the
-	// deletion is durable. Compaction may have removed records below Compacted.
+	// StartReported is the last log start offset that a response reported; it lags behind Start until
+	// the deletion is durable. Compaction may have removed records below Compacted.
 	StartMost, StartReported, Compacted kafka.Offset
 	// StartAtRestart is the value of Start at the last restart if no response had reported that value
 	// yet, and otherwise 0. An unreported deletion may not have been durable, so the restart may have

@@ -180,8 +180,8 @@ func (k *Kafka) do(x *Exchange) {
 	}
 }
 
-// respond compares the expected response with the observed one and appends the outcome to Delivered. Any
-// response is accepted for an API that is not modelled.
+// respond compares the expected response with the observed one and appends the outcome to
+// Delivered. Any response is accepted for an API that is not modelled.
 func (k *Kafka) respond(x *Exchange, expected kmsg.Response) {
 	switch {
 	case x.Silent, x.Seen != nil && expected == nil:

@@ -12,8 +12,8 @@
 //
 // Invariants: a stream's bytes arrive in order or not at all; Closed is called once, as a
 // connection's last callback; a file range is unpinned when it is transmitted or its connection
-// closes; a ConnHandler (the program's connection callbacks, env.ConnHandler) is called only during a turn of its
-// lane (the simulated thread, schedule.Lane).
+// closes; a ConnHandler (the program's connection callbacks, env.ConnHandler) is called only during
+// a turn of its lane (the simulated thread, schedule.Lane).
 //
 // Start with endpoint.go, then stream.go, frame.go, dial.go and host.go. See
 // docs/internals/simulation.md.

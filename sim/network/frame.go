@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/core/env/admission"
 	"odradek/core/kafka"
 	"odradek/sim/internal/disturbance"
 )
@@ -179,9 +178,10 @@ func (e *endpoint) admit(length int) bool {
 	return true
 }
 
-// fits reports whether the shard has memory for the connection's next frame; see package admission.
+// fits reports whether the shard has memory for the connection's next frame; see
+// env.AdmissionLimit.
 func (e *endpoint) fits(length int64) bool {
-	s, limit := e.stack, admission.Limit(e.options.BufferedBytesMax)
+	s, limit := e.stack, env.AdmissionLimit(e.options.BufferedBytesMax)
 	first := len(s.waiting) == 0 || s.waiting[0] == e
 	return limit == 0 ||
 		first && (s.buffered+length <= int64(limit) || limit.AdmitsOversized(s.buffered)) ||

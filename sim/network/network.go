@@ -108,8 +108,8 @@ func (n *Network) latency(from, to *Host) time.Duration {
 	return d
 }
 
-// PartitionLink blocks the traffic from one node to another until a matching RepairLink. Cuts nest. It returns
-// false unless from and to are distinct nodes.
+// PartitionLink blocks the traffic from one node to another until a matching RepairLink. Cuts nest.
+// It returns false unless from and to are distinct nodes.
 func (n *Network) PartitionLink(from, to int) bool {
 	if from == to || from >= len(n.hosts) || to >= len(n.hosts) {
 		return false

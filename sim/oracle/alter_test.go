@@ -62,8 +62,8 @@ const (
 	late          = "a request that had no answer may have been done before"
 )
 
-// TestCheckerDetectsMutations mutates each field of correct responses in turn. The judge must detect
-// every mutation outside ambiguousFields.
+// TestCheckerDetectsMutations mutates each field of correct responses in turn. The judge must
+// detect every mutation outside ambiguousFields.
 func TestCheckerDetectsMutations(t *testing.T) {
 	suite.LongOnly(t)
 	altered := &frames.Altered{Tried: map[string]int{}, Missed: map[string]int{}}

@@ -11,12 +11,12 @@ import (
 	"odradek/core/remote"
 	"odradek/core/task"
 	"odradek/sim/client"
-	"odradek/sim/internal/restorelink"
+	"odradek/sim/gateway"
 )
 
-func (s *tieredSet) link(w *env.World) restorelink.Link {
+func (s *tieredSet) link(w *env.World) gateway.RestoreLink {
 	address := func(id kafka.BrokerID) env.Address { return s.all[max(id, 1)-1].Address() }
-	return restorelink.Link{Options: s.options(w), Address: address}
+	return gateway.RestoreLink{Options: s.options(w), Address: address}
 }
 
 // restoreAll runs `odradek remote restore --all`, and points the set at the restored topic.

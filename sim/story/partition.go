@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
+	"odradek/core/order"
 	"odradek/sim/trace"
 )
 
@@ -92,12 +92,12 @@ func (p *partitionState) explainAssignment(old, a *trace.Assignment) (s Step) {
 		s.add("A reassignment adds the new replicas first, and removes the old ones once the new ones "+
 			"are in the ISR.", "The replicas are now %s.", brokerNames(a.Replicas))
 	}
-	if left := lists.Without(old.ISR, a.ISR...); len(left) > 0 {
+	if left := order.Without(old.ISR, a.ISR...); len(left) > 0 {
 		s.add("A replica leaves the ISR when it lags, fails or shuts down. The high watermark stops "+
 			"waiting for it, unless it is in the ELR (eligible leader replicas).",
 			"The ISR loses %s.", brokerNames(left))
 	}
-	if joined := lists.Without(a.ISR, old.ISR...); len(joined) > 0 {
+	if joined := order.Without(a.ISR, old.ISR...); len(joined) > 0 {
 		s.add("A follower joins the ISR when it has caught up with the leader. The high watermark "+
 			"waits for it, and it can be elected.", "The ISR gains %s.", brokerNames(joined))
 	}

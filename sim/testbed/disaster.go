@@ -19,7 +19,7 @@ import (
 	"odradek/sim/client"
 	"odradek/sim/cluster"
 	"odradek/sim/fault"
-	"odradek/sim/internal/restorelink"
+	simgateway "odradek/sim/gateway"
 	"odradek/sim/simobjects"
 )
 
@@ -216,11 +216,11 @@ func choicesIn(err error) (choices []restore.Options) {
 	return choices
 }
 
-func (b *Bed) link(w *env.World) restorelink.Link {
+func (b *Bed) link(w *env.World) simgateway.RestoreLink {
 	options := client.Options{World: w, ClientID: "restore",
 		Stamp:    func() int64 { return 0 },
 		Complain: func(text string) { b.World.Fail("restore", text) },
 	}
 	address := func(id kafka.BrokerID) env.Address { return b.cluster.Nodes[max(id, 1)-1].Address() }
-	return restorelink.Link{Options: options, Address: address}
+	return simgateway.RestoreLink{Options: options, Address: address}
 }

@@ -15,7 +15,7 @@ import (
 	"odradek/dev/testkit/suite"
 	"odradek/sim/chance"
 	"odradek/sim/client"
-	"odradek/sim/internal/restorelink"
+	simgateway "odradek/sim/gateway"
 )
 
 const (
@@ -102,7 +102,7 @@ func (r *queueRun) holdState() {
 	}
 }
 
-func (r *queueRun) inTask(step func(*task.Task, restorelink.Link) error) {
+func (r *queueRun) inTask(step func(*task.Task, simgateway.RestoreLink) error) {
 	done := false
 	r.tester.Spawn(0, "queue", func(t *task.Task, w *env.World) {
 		if err := step(t, r.link(w)); err != nil {
@@ -113,7 +113,7 @@ func (r *queueRun) inTask(step func(*task.Task, restorelink.Link) error) {
 	r.require("use the queue", func() bool { return done })
 }
 
-func (r *queueRun) createQueue(t *task.Task, link restorelink.Link) error {
+func (r *queueRun) createQueue(t *task.Task, link simgateway.RestoreLink) error {
 	find := &kmsg.FindCoordinatorRequest{CoordinatorKeys: []string{jobsGroup}}
 	reset := &kmsg.AlterShareGroupOffsetsRequest{GroupID: jobsGroup,
 		Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{Topic: jobsTopic,
@@ -132,7 +132,7 @@ func (r *queueRun) createQueue(t *task.Task, link restorelink.Link) error {
 }
 
 // work adds jobs to each partition, receives all that are open, and accepts some.
-func (r *queueRun) work(t *task.Task, link restorelink.Link) error {
+func (r *queueRun) work(t *task.Task, link simgateway.RestoreLink) error {
 	describe := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(jobsTopic)}}}
 	response, err := link.Request(t, kafka.NoBroker, describe)
 	if err != nil {

@@ -1,7 +1,6 @@
 package authorize
 
 import (
-	"odradek/broker/internal/topicacl"
 	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/kafka"
@@ -33,7 +32,7 @@ type Guard struct {
 	override acl.Decision
 	handle   func() kmsg.Response
 	// topics is set for a request that names many topics.
-	topics *topicacl.Checker
+	topics *TopicChecker
 }
 
 // Respond authorizes a request and returns its response, or nil to close the connection. It removes

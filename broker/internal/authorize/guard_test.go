@@ -85,8 +85,8 @@ func imageWithTopic(t *testing.T, name string, id kafka.TopicID) *image.Image {
 	return next
 }
 
-// Every version of every API is allowed with its permissions from wire.Permissions, and denied without
-// them.
+// Every version of every API is allowed with its permissions from wire.Permissions, and denied
+// without them.
 func TestEveryAPIRequiresItsPermissions(t *testing.T) {
 	denial := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
 	withoutHandler := []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyOffsetCommit,

@@ -3,7 +3,6 @@ package authorize
 import (
 	"slices"
 
-	"odradek/broker/internal/topicacl"
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -12,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// manyTopics is the number of topics from which a topicacl.Checker saves time.
+// manyTopics is the number of topics from which a TopicChecker saves time.
 const manyTopics = 32
 
 // metadata authorizes topic names before calling the handler, which may create topics. Topics found
@@ -23,7 +22,7 @@ func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 		return t.Topic == nil || !kafka.TopicID(t.TopicID).IsZero()
 	})
 	if len(q.Topics) >= manyTopics {
-		g.topics = topicacl.New(g.Authorizer, g.Caller)
+		g.topics = NewTopicChecker(g.Authorizer, g.Caller)
 	}
 	var denied []kmsg.MetadataResponseTopic
 	if !byID {

@@ -3,7 +3,7 @@ package coordination
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/session"
 	"odradek/controller"
 	"odradek/core/kafka"
@@ -98,7 +98,7 @@ func (r *Router) leaderOf(q *session.Request, location Location) foundCoordinato
 func (r *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
 	location Location, ok bool) {
 	if location, ok = r.Locate(kind, key); !ok {
-		r.cluster.SendToController(t, access.AsNode(q.Caller), kind.Creation(controller.ViewOf(r.Context)))
+		r.cluster.SendToController(t, authorize.AsNode(q.Caller), kind.Creation(controller.ViewOf(r.Context)))
 		location, ok = r.Locate(kind, key)
 	}
 	return location, ok

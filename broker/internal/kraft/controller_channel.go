@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -47,7 +47,7 @@ func (m *Manager) callController(t *task.Task, via channel, q kmsg.Request,
 	}
 	m.disconnectFormerLeaders()
 	if m.quorum.Leads() {
-		return m.handleLocally(t, access.Self(), q)
+		return m.handleLocally(t, authorize.Self(), q)
 	}
 	p := m.activePeer(via)
 	timeout := deadline.Since(t.Now())
@@ -164,13 +164,13 @@ func (m *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 func (m *Manager) alterStandalone(t *task.Task, q *kmsg.AlterPartitionRequest) kmsg.Response {
 	c := m.controller
 	if c == nil || len(q.Topics) != 1 || len(q.Topics[0].Partitions) != 1 {
-		return m.handleLocally(t, access.Self(), q)
+		return m.handleLocally(t, authorize.Self(), q)
 	}
 	p := c.image.Partition(kafka.TopicPartition{Topic: q.Topics[0].TopicID,
 		Partition: kafka.Partition(q.Topics[0].Partitions[0].Partition)})
 	if p != nil && p.RecoveryState == record.Recovering {
 		c.runDecision(t, func(v controller.View) []record.Record {
-			records, _ := controller.AlterPartition(v, access.Self(), q)
+			records, _ := controller.AlterPartition(v, authorize.Self(), q)
 			return records
 		})
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/session"
 	"odradek/controller"
 	"odradek/core/kafka"
@@ -109,7 +109,7 @@ func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 // lastCommittedOffset requests the quorum leader's last committed offset, or returns NoOffset on
 // failure. It is needed because a Kafka controller sends no wiretag.MetadataOffset.
 func (m *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
-	end, ok := m.committedEnd(t, access.Self())
+	end, ok := m.committedEnd(t, authorize.Self())
 	m.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)
 	if !ok {
 		return kafka.NoOffset

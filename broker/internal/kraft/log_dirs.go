@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -52,7 +52,7 @@ func (m *Manager) AssignReplicasToDirs(t *task.Task,
 	var response kmsg.Response
 	m.shards.On(t, 0, "AssignReplicasToDirs", func(t *task.Task, first *Manager) {
 		if first.quorum == nil {
-			response = first.handleLocally(t, access.Self(), q)
+			response = first.handleLocally(t, authorize.Self(), q)
 		} else {
 			response = first.callController(t, directoriesChannel, q, t.Now().Plus(assignmentTimeout))
 		}

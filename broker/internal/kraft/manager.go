@@ -3,7 +3,7 @@ package kraft
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/quotas"
@@ -60,7 +60,7 @@ type Manager struct {
 	store    *storage.Store
 	member   *membership.Member
 	dialer   *dial.Dialer
-	access   *access.Control
+	access   *authorize.Control
 	quotas   *quotas.Manager
 	scrubber Scrubber
 	sessions Listener
@@ -111,7 +111,7 @@ type Dependencies struct {
 	Store    *storage.Store
 	Member   *membership.Member
 	Dialer   *dial.Dialer
-	Access   *access.Control
+	Access   *authorize.Control
 	Quotas   *quotas.Manager
 	Scrubber Scrubber
 	Sessions Listener

@@ -37,9 +37,9 @@ const surveyBackoff = 25 * time.Millisecond
 var errOtherVoters = errors.New("its cluster has a different voter set; correct " +
 	config.QuorumVoters + ", or use --join for a dynamic quorum")
 
-// survey is the state of surveyVoters. It also serves the controller listener (env.ConnHandler), where it
-// recognizes other voters with empty directories by the client ID of their requests, which is sent
-// before authentication.
+// survey is the state of surveyVoters. It also serves the controller listener (env.ConnHandler),
+// where it recognizes other voters with empty directories by the client ID of their requests, which
+// is sent before authentication.
 type survey struct {
 	dial.SilentHandler
 	// given is the configured cluster ID, if any, and found the ID of the cluster to join.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/coordination"
 	"odradek/controller"
 	"odradek/core/coordinator"
@@ -140,7 +140,7 @@ func (c *Client) createTopic() {
 	c.createAfter = kafka.Never
 	c.World.Loop.Spawn("create the share state topic", func(t *task.Task) {
 		q := controller.ShareStateTopicRequest(controller.ViewOf(c.Context))
-		response, ok := c.cluster.SendToController(t, access.Self(), q).(*kmsg.CreateTopicsResponse)
+		response, ok := c.cluster.SendToController(t, authorize.Self(), q).(*kmsg.CreateTopicsResponse)
 		c.createAfter = t.Now().Plus(backoffMax)
 		if !ok || len(response.Topics) != 1 {
 			return // the node is stopping

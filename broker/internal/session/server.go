@@ -1,7 +1,7 @@
 package session
 
 import (
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/quotas"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -26,7 +26,7 @@ type Server struct {
 	// Kerberos verifies the tickets of GSSAPI.
 	Kerberos   sasl.Acceptor
 	shards     shard.Siblings[*Server]
-	access     *access.Control
+	access     *authorize.Control
 	quotas     *quotas.Manager
 	dispatcher Dispatcher
 
@@ -53,7 +53,7 @@ type Server struct {
 }
 
 // New returns the Server of a shard.
-func New(ctx *shard.Context, control *access.Control, limits *quotas.Manager,
+func New(ctx *shard.Context, control *authorize.Control, limits *quotas.Manager,
 	dispatcher Dispatcher, keys sasl.KeySource) *Server {
 	s := &Server{Context: ctx, access: control, quotas: limits, dispatcher: dispatcher,
 		auth: authShared{nonces: ctx.World.Random.Fork("nonces"), keys: keys}}

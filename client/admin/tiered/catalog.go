@@ -42,7 +42,8 @@ func (d Directory) String() string {
 	return fmt.Sprintf("topic %s (ID %v)", d.Topic.Name, d.ID())
 }
 
-// IsCorruption reports whether an error describes an object, instead of a failure to access the store.
+// IsCorruption reports whether an error describes an object, instead of a failure to access the
+// store.
 func IsCorruption(err error) bool {
 	return errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrTooLarge) ||
 		errors.Is(err, remote.ErrCorrupt) || errors.Is(err, remote.ErrFormat) ||

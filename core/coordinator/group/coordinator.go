@@ -7,7 +7,6 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
@@ -69,7 +68,7 @@ type Options struct {
 	// Log receives rebalances and their causes. It may be nil.
 	Log env.Log
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 	// Hashes is a cache that coordinators with the same Topics can share. It may be nil.
 	Hashes *consumer.TopicHashes
 	// Peers returns the loaded coordinators that share a budget, including this one. It may be nil.

@@ -7,7 +7,6 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/classic"
 	"odradek/core/coordinator/group/internal/timer"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )
 
@@ -29,7 +28,7 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 	s := loaded.step(m, nil)
 	c.offsets.VerifyReload(s.Topics, loaded.offsets)
 	ids := c.durableGroups()
-	reloaded.Same("the groups", ids, loaded.durableGroups())
+	coordinator.AssertSame("the groups", ids, loaded.durableGroups())
 	for _, id := range ids {
 		s.verifyReload(id, c.group(id), loaded.group(id))
 	}
@@ -48,7 +47,7 @@ func (c *Coordinator) durableGroups() (ids []string) {
 }
 
 func (s *Step) verifyReload(id string, live, loaded Group) {
-	reloaded.Same("a group's type", live.Type(), loaded.Type())
+	coordinator.AssertSame("a group's type", live.Type(), loaded.Type())
 	switch live := live.(type) {
 	case classicGroup:
 		live.VerifyReload(s.classic(), loaded.(classicGroup).Group)

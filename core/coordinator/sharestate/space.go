@@ -15,8 +15,8 @@ const (
 	rangesMax = 1 << 16
 )
 
-// space tracks the size of a batch. Unlike coordinator.Capacity, it measures a record before adding it,
-// because one snapshot can fill a batch.
+// space tracks the size of a batch. Unlike coordinator.Capacity, it measures a record before adding
+// it, because one snapshot can fill a batch.
 type space struct{ used, limit int }
 
 func (c *Coordinator) newSpace() space {

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )
 
@@ -42,7 +41,7 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 	replay(loaded)
 	loaded.Loaded(m)
 	loaded.Verify()
-	reloaded.Same("the share partitions", c.Keys(), loaded.Keys())
+	coordinator.AssertSame("the share partitions", c.Keys(), loaded.Keys())
 	for key, p := range c.partitions.Entries() {
 		// These are the read of the next leader, and the next write of the current one.
 		for _, op := range []Operation{
@@ -52,8 +51,8 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 		} {
 			wantRecord, want := c.decide(m.Wall, &op)
 			gotRecord, got := loaded.decide(m.Wall, &op)
-			reloaded.Same("a share partition's response", want, got)
-			reloaded.Same("a share partition's next record", wantRecord, gotRecord)
+			coordinator.AssertSame("a share partition's response", want, got)
+			coordinator.AssertSame("a share partition's next record", wantRecord, gotRecord)
 		}
 	}
 }

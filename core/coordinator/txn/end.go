@@ -150,8 +150,8 @@ func completed(v *record.Value) *record.Value {
 	return &next
 }
 
-// MarkerWritten records that a partition has its marker or no longer exists. Call Complete after the last
-// partition.
+// MarkerWritten records that a partition has its marker or no longer exists. Call Complete after
+// the last partition.
 func (c *Coordinator) MarkerWritten(end *End, p record.Partition) {
 	e := c.preparedEntry(end)
 	if e == nil {

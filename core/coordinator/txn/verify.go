@@ -3,7 +3,6 @@ package txn
 import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
 )
@@ -47,7 +46,7 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 	replay(loaded)
 	loaded.Loaded(m)
 	loaded.Verify()
-	reloaded.Same("the number of transactional IDs", c.ids.Len(), loaded.ids.Len())
+	coordinator.AssertSame("the number of transactional IDs", c.ids.Len(), loaded.ids.Len())
 	for id, e := range c.ids.Entries() {
 		want := *e.value
 		if len(want.Partitions) == 0 {
@@ -59,7 +58,7 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 			want.LastEpoch = kafka.NoProducerEpoch
 			want.Version = 0
 		}
-		reloaded.Same("the state of a transactional ID", &want, loaded.valueOf(id))
-		reloaded.Same("the need for transaction markers", e.marked != nil, resumed[id])
+		coordinator.AssertSame("the state of a transactional ID", &want, loaded.valueOf(id))
+		coordinator.AssertSame("the need for transaction markers", e.marked != nil, resumed[id])
 	}
 }

@@ -119,8 +119,8 @@ func turnCases() []Case {
 	}
 }
 
-// workerThread checks that other tasks keep running while World.OnWorker runs a function on a worker
-// thread, and that the caller sees the function's writes afterwards.
+// workerThread checks that other tasks keep running while World.OnWorker runs a function on a
+// worker thread, and that the caller sees the function's writes afterwards.
 func workerThread(s *Scene) {
 	turns, over := 0, false
 	s.World.Loop.Spawn("another", func(t *task.Task) {

@@ -20,8 +20,8 @@ const (
 	Observed
 )
 
-// Arbiter is the state machine that decides on a node's system clock. Each Check elects a time, which
-// on a standalone node is that of the system clock, and then applies the first matching rule:
+// Arbiter is the state machine that decides on a node's system clock. Each Check elects a time,
+// which on a standalone node is that of the system clock, and then applies the first matching rule:
 //
 //	too few nodes respond                        keep the verdict, unless the clock has stepped
 //	no time has a majority                       Disputed

@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/core/protocol/originheader"
+	"odradek/schema"
 )
 
 var hashSeed = maphash.MakeSeed()
@@ -50,7 +50,7 @@ func (d *digest) add(topic string, r *kgo.Record) {
 		hash += uint64(r.Timestamp.UnixMilli())
 		mix(r.Key, r.Value)
 		for _, h := range r.Headers {
-			if !strings.HasSuffix(h.Key, originheader.Suffix) {
+			if !strings.HasSuffix(h.Key, schema.OriginSuffix) {
 				mix([]byte(h.Key), h.Value)
 			}
 		}

@@ -10,10 +10,10 @@ import (
 	"odradek/jepsen/testserver"
 )
 
-// schema creates pgbench's tables and a procedure that runs a variant of pgbench's transaction. The
+// tables creates pgbench's tables and a procedure that runs a variant of pgbench's transaction. The
 // variant assigns balances instead of adding to them, so that every change event can be computed
 // from the transaction's number.
-const schema = `
+const tables = `
 CREATE TABLE accounts (aid int PRIMARY KEY, bid int, abalance int, filler char(84));
 CREATE TABLE tellers (tid int PRIMARY KEY, bid int, tbalance int, filler char(84));
 CREATE TABLE branches (bid int PRIMARY KEY, bbalance int, filler char(88));
@@ -60,7 +60,7 @@ func (d *database) open(ctx context.Context, w *worker) (err error) {
 			return err
 		}
 	}
-	return d.exec(ctx, schema)
+	return d.exec(ctx, tables)
 }
 
 func (d *database) close() {

@@ -28,10 +28,10 @@
 // With Pebble's default budget, growing from 200,000 to 2 million random keys raised the peak
 // memory only from 82 to 125 MiB, but lowered the records per CPU second from 187,000 to 33,000.
 //
-// With --baseline-apps DIR, DIR holds the other build's programs from ./dev/bench/streamsbench/internal/.
-// A ratio is the median of alternating rounds, which can differ by 30%. One partition omits the
-// cost of time order among several writers; BenchmarkBacklog in streams/internal/engine measures
-// that.
+// With --baseline-apps DIR, DIR holds the other build's programs from
+// ./dev/bench/streamsbench/internal/. A ratio is the median of alternating rounds, which can differ
+// by 30%. One partition omits the cost of time order among several writers; BenchmarkBacklog in
+// streams/internal/engine measures that.
 //
 // # The cost of time order
 //

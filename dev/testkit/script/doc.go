@@ -27,7 +27,7 @@
 //	put a              put a                 put a => ok          $ put a
 //	    ok             log: a                                     ok
 //
-// Only tests and dev/testkit/golden may import this package.
+// Check and Cases compare other output with a golden file. Only tests may import this package.
 //
 // Read script.go, then command.go.
 package script

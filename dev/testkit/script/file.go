@@ -58,3 +58,25 @@ func Check(t testing.TB, file, got string) {
 	t.Errorf("%s:%d: first difference (-want +got; run with -rewrite to update):\n%s",
 		file, 1+strings.Count(want[:same], "\n"), cmp.Diff(want, got))
 }
+
+// Cases runs the cases in a golden file. Each has a title, a script and a result:
+//
+//	-- TITLE
+//	SCRIPT
+//	=> RESULT
+//
+// play executes a script and returns its result. Text before the first case is left unchanged.
+func Cases(t testing.TB, file string, play func(title, script string) (result string)) {
+	t.Helper()
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cases := strings.Split(string(raw), "\n-- ")
+	for i, text := range cases[1:] {
+		title, rest, _ := strings.Cut(text, "\n")
+		steps, _, _ := strings.Cut(rest, "=>")
+		cases[i+1] = title + "\n" + steps + "=> " + play(title, steps) + "\n"
+	}
+	Check(t, file, strings.Join(cases, "\n-- "))
+}

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/core/kafka"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/jepsen/check"
 )
 
@@ -20,7 +20,7 @@ const historiesFile = "testdata/histories.txt"
 // one of them.
 func TestHistories(t *testing.T) {
 	fired := map[string]bool{}
-	golden.Cases(t, historiesFile, func(_, script string) string {
+	script.Cases(t, historiesFile, func(_, script string) string {
 		verdict := Run(parseHistory(t, script))
 		for _, violation := range verdict.Violations {
 			fired[violation.Check] = true

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/jepsen/check"
 )
 
@@ -16,7 +16,7 @@ const historiesFile = "testdata/histories.txt"
 // violate only that check.
 func TestHistories(t *testing.T) {
 	alone := map[string]bool{}
-	golden.Cases(t, historiesFile, func(_, script string) string {
+	script.Cases(t, historiesFile, func(_, script string) string {
 		verdict := Run(parseHistory(t, script))
 		names := map[string]bool{}
 		for _, violation := range verdict.Violations {

@@ -46,8 +46,8 @@ type application struct {
 // resets, truncation detection (KIP-320), commits, and membership in a group of the classic or the
 // consumer protocol (KIP-848).
 //
-// Unlike sim/internal/member, which varies its requests and misbehaves on purpose to test the coordinator,
-// it does only what its settings and its caller say.
+// Unlike sim/internal/member, which varies its requests and misbehaves on purpose to test the
+// coordinator, it does only what its settings and its caller say.
 type consumer struct {
 	*process
 	config consumerConfig

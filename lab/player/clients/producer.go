@@ -66,8 +66,8 @@ type queue struct {
 	bumps    int16
 	// hasGap is set if the leader may lack a sequence number that will never be sent again.
 	hasGap bool
-	// narrated has the kinds of trouble that the story has mentioned since the last acknowledgement, and
-	// narratedBroker is the last broker that it has named as acknowledging.
+	// narrated has the kinds of trouble that the story has mentioned since the last acknowledgement,
+	// and narratedBroker is the last broker that it has named as acknowledging.
 	narrated       []string
 	narratedBroker int32
 	// bulk is set if the latest record was a bulk record.

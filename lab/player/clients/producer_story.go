@@ -10,8 +10,8 @@ import (
 // leaderMove is a change of the broker that acknowledges a partition's records.
 type leaderMove struct{ from, to int32 }
 
-// narrateOnce tells of one kind of trouble once until the partition's next acknowledgement. For bulk
-// records, one partition stands for all that have the same trouble.
+// narrateOnce tells of one kind of trouble once until the partition's next acknowledgement. For
+// bulk records, one partition stands for all that have the same trouble.
 func (p *producer) narrateOnce(q *queue, kind, format string, args ...any) {
 	hasNarrated := func(q *queue) bool { return slices.Contains(q.narrated, kind) }
 	if hasNarrated(q) || (q.bulk && slices.ContainsFunc(p.queues, hasNarrated)) {

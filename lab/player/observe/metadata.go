@@ -16,8 +16,8 @@ import (
 // controllerActor is the actor of every metadata change.
 const controllerActor = "controller"
 
-// When many partitions change at once, changesNarrated limits the events, and partitionsNamed the names
-// in each.
+// When many partitions change at once, changesNarrated limits the events, and partitionsNamed the
+// names in each.
 const (
 	changesNarrated = 6
 	partitionsNamed = 6

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 )
 
 const repository = "../../.."
@@ -61,7 +61,7 @@ func TestMetricsReference(t *testing.T) {
 			row(p.prefix+name, kind, p.labels[name], help)
 		}
 	}
-	golden.Check(t, filepath.Join(repository, "docs", "reference", "metrics.md"), out.String())
+	script.Check(t, filepath.Join(repository, "docs", "reference", "metrics.md"), out.String())
 }
 
 var (

@@ -21,7 +21,6 @@ import (
 	"odradek/diskio"
 	"odradek/netio/certs"
 	"odradek/netio/httpguard"
-	"odradek/node/internal/clientmetrics"
 	"odradek/node/logging"
 	"odradek/node/nodeopts"
 )
@@ -42,7 +41,7 @@ type Server struct {
 	addr   string
 	http   http.Server
 	// pushed is nil without telemetry.enable.
-	pushed *clientmetrics.Store
+	pushed *ClientStore
 	// Close cancels ctx and waits for running, which counts the accept loop and all connections.
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -83,7 +82,7 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool,
 	}
 	s.addr = listener.Addr().String()
 	if withTelemetry {
-		s.pushed = &clientmetrics.Store{LimitBytes: memoryBytes / telemetryDivisor}
+		s.pushed = &ClientStore{LimitBytes: memoryBytes / telemetryDivisor}
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", s.scrape)

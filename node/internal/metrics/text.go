@@ -10,7 +10,6 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"odradek/core/stats"
-	"odradek/node/internal/clientmetrics"
 )
 
 // flushBytes is the amount of text after which an encoder writes.
@@ -119,7 +118,7 @@ func appendSeries(text []byte, name string, labels ...string) []byte {
 		text = append(text, separator)
 		text = append(text, labels[i]...)
 		text = append(text, `="`...)
-		text = append(text, clientmetrics.EscapeLabel(labels[i+1])...)
+		text = append(text, EscapeLabel(labels[i+1])...)
 		text = append(text, '"')
 		separator = ','
 	}

@@ -13,7 +13,8 @@ import (
 // connectTimeout is about as long as Linux tries to connect. Clients time out sooner.
 const connectTimeout = 2 * time.Minute
 
-// link joins a client's socket to a connection of the simulated network. It implements env.ConnHandler.
+// link joins a client's socket to a connection of the simulated network. It implements
+// env.ConnHandler.
 type link struct {
 	cluster *Cluster
 	process *Process

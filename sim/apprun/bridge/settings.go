@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
-	"odradek/sim/simsettings"
+	"odradek/sim/cluster"
 )
 
 // defaults are the broker settings that differ from a real node's.
@@ -51,7 +51,7 @@ func parseSettings(c Config) (entries []config.Entry, warnings []string, err err
 			return nil, nil, fmt.Errorf("broker setting %.80q: expected NAME=VALUE", setting)
 		}
 		name = strings.TrimSpace(name)
-		if err := simsettings.CheckChangeable(name); err != nil {
+		if err := cluster.CheckChangeable(name); err != nil {
 			return nil, nil, err
 		}
 		entries = append(entries, config.Entry{Name: name, Value: value})

@@ -52,8 +52,8 @@ func (q *Request) Respond(response kmsg.Response) {
 	}
 }
 
-// connHandler adapts a request handler to env.ConnHandler, the callbacks through which the network reports
-// connections and frames.
+// connHandler adapts a request handler to env.ConnHandler, the callbacks through which the network
+// reports connections and frames.
 type connHandler func(q *Request)
 
 // Opened implements env.ConnHandler.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/client/gateway"
-	"odradek/core/protocol/originheader"
+	"odradek/schema"
 )
 
 // Prefixed is a codec whose data begins with a schema ID, which producers can move to a header.
@@ -20,11 +20,11 @@ type idHeaders struct {
 func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
 	if prefixed, ok := As[Prefixed](keyCodec); ok {
 		names.key = prefixed.SchemaHeader(true)
-		names.keyOrigin = names.key + originheader.Suffix
+		names.keyOrigin = names.key + schema.OriginSuffix
 	}
 	if prefixed, ok := As[Prefixed](valueCodec); ok {
 		names.value = prefixed.SchemaHeader(false)
-		names.valueOrigin = names.value + originheader.Suffix
+		names.valueOrigin = names.value + schema.OriginSuffix
 	}
 	return names
 }
@@ -49,7 +49,7 @@ func (c Codecs[K, V]) CheckRecord(r gateway.Record) error {
 // check this, because a Wrapper passes it only a part of the data.
 func inlineOrigin(name string, headers []gateway.Header, data []byte) []byte {
 	inlined := inline(name, headers, data)
-	if !originheader.Describes(inlined[:len(inlined)-len(data)], data, nil) {
+	if !schema.OriginDescribes(inlined[:len(inlined)-len(data)], data, nil) {
 		return data
 	}
 	return inlined

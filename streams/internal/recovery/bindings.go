@@ -35,8 +35,8 @@ func (c *Check) isUnrestored(b manifest.Binding) bool {
 	return c.isInternal(b.Topic) && b.ID != manifest.ID{} && !c.Ancestry[b.Topic].Continues(b.ID)
 }
 
-// mayBeUnrecorded reports whether a pattern may have read a restored topic before it was deleted, which
-// has removed its binding.
+// mayBeUnrecorded reports whether a pattern may have read a restored topic before it was deleted,
+// which has removed its binding.
 func (c *Check) mayBeUnrecorded(topic string) bool {
 	m := c.Log.Latest
 	if m == nil || len(c.Ancestry[topic].Ancestors) == 0 {

@@ -8,7 +8,6 @@ import (
 
 	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/topicacl"
 	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/assert"
@@ -305,9 +304,9 @@ func (r *request) entries(t *task.Task,
 
 // eachVisible yields the topics that the caller may describe.
 func (r *request) eachVisible(t *task.Task, yield func(entry) bool) {
-	var checker *topicacl.Checker
+	var checker *authorize.TopicChecker
 	if r.guard != nil {
-		checker = topicacl.New(r.guard.Authorizer, r.client.Caller)
+		checker = authorize.NewTopicChecker(r.guard.Authorizer, r.client.Caller)
 	}
 	for topic := range r.image.Topics() {
 		e := entry{topic, r.operations}

@@ -3,7 +3,7 @@ package metadata
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/shard"
@@ -20,7 +20,7 @@ type Cluster interface {
 // Handler serves the Metadata requests of a shard.
 type Handler struct {
 	*shard.Context
-	access  *access.Control
+	access  *authorize.Control
 	store   *storage.Store
 	cluster Cluster
 
@@ -30,7 +30,7 @@ type Handler struct {
 }
 
 // New returns the Handler of a shard.
-func New(ctx *shard.Context, control *access.Control, store *storage.Store, c Cluster) *Handler {
+func New(ctx *shard.Context, control *authorize.Control, store *storage.Store, c Cluster) *Handler {
 	return &Handler{Context: ctx, access: control, store: store, cluster: c, cache: newCache(ctx)}
 }
 

@@ -69,9 +69,9 @@ func workerRules(hosted *partitions.Hosted, version int16, codecs *batch.Codecs)
 	return rules
 }
 
-// validateOnWorker runs batch.Validate on a worker thread, and charges its time unless limit is nil.
-// It copies the batch, because the network buffer may be freed at shutdown while the thread still
-// runs.
+// validateOnWorker runs batch.Validate on a worker thread, and charges its time unless limit is
+// nil. It copies the batch, because the network buffer may be freed at shutdown while the thread
+// still runs.
 func (h *Handler) validateOnWorker(t *task.Task, records []byte, rules batch.Rules,
 	limit *quota.Limit) *batch.Verdict {
 	records = bytes.Clone(records)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/dial"
 	"odradek/controller"
 	"odradek/core/batch"
@@ -68,7 +68,7 @@ func (w *DeadLetterWriter) createTopic(t *task.Task, name string) kafka.ErrorCod
 			{Name: config.RetentionMs, Value: kmsg.StringPtr("-1")},
 			{Name: config.RetentionBytes, Value: kmsg.StringPtr("-1")},
 		}}}
-	response, ok := w.cluster.SendToController(t, access.Self(), q).(*kmsg.CreateTopicsResponse)
+	response, ok := w.cluster.SendToController(t, authorize.Self(), q).(*kmsg.CreateTopicsResponse)
 	if !ok || len(response.Topics) != 1 {
 		return kafka.ErrNotController // the node is stopping
 	}

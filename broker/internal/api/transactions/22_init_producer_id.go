@@ -3,7 +3,7 @@ package transactions
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/access"
+	"odradek/broker/internal/authorize"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/remote"
@@ -97,7 +97,7 @@ func (h *Handler) allocateProducerIDs(t *task.Task) (producerIDs, kafka.ErrorCod
 	if self := h.Image.Broker(h.Node.NodeID); self != nil {
 		q.BrokerEpoch = int64(self.Epoch)
 	}
-	response, ok := h.cluster.SendToController(t, access.Self(), q).(*kmsg.AllocateProducerIDsResponse)
+	response, ok := h.cluster.SendToController(t, authorize.Self(), q).(*kmsg.AllocateProducerIDsResponse)
 	if !ok {
 		return producerIDs{}, kafka.ErrCoordinatorNotAvailable // the node is stopping
 	}

@@ -13,9 +13,10 @@ import (
 	"odradek/netio"
 )
 
-// commitLoad runs all committers on one thread. It implements env.ConnHandler, the callbacks through which
-// the event loop delivers connection events. It uses the broker's event loop instead of rawconn,
-// because the loop needs less CPU for many connections and the client must not be the bottleneck.
+// commitLoad runs all committers on one thread. It implements env.ConnHandler, the callbacks
+// through which the event loop delivers connection events. It uses the broker's event loop instead
+// of rawconn, because the loop needs less CPU for many connections and the client must not be the
+// bottleneck.
 type commitLoad struct {
 	committers []*committer
 	// begin is the end of the warm-up.
@@ -79,8 +80,8 @@ func (l *commitLoad) Received(conn env.Conn, frame *env.Frame) {
 	c.commit()
 }
 
-// Closed implements env.ConnHandler. It fails the run unless the cause is env.ErrClosed, which is how the
-// event loop closes the connections at the end of the run.
+// Closed implements env.ConnHandler. It fails the run unless the cause is env.ErrClosed, which is
+// how the event loop closes the connections at the end of the run.
 func (l *commitLoad) Closed(_ env.Conn, cause error) {
 	switch {
 	case cause == nil:

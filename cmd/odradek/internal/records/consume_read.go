@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway/franz"
 	"odradek/client/rawfetch"
-	"odradek/client/truncation"
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
@@ -129,7 +129,7 @@ func (r *reader) poll(ctx context.Context) error {
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		if part := r.byID[p.Partition]; part != nil && truncation.Harmless(p.Err, part.next) {
+		if part := r.byID[p.Partition]; part != nil && franz.IsHarmlessTruncation(p.Err, part.next) {
 			return
 		}
 		if bad, ok := rawfetch.AsBatchError(p.Err); ok {

@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/dev/testkit/golden"
+	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
 
@@ -108,7 +108,7 @@ func TestReplayCommandRepeatsTheRun(t *testing.T) {
 
 // TestManual checks the output and the plot of each page's first example. -rewrite updates them.
 func TestManual(t *testing.T) {
-	if !golden.Rewriting() {
+	if !script.Rewriting() {
 		suite.LongOnly(t)
 	}
 	t.Chdir("../../../../examples/scenarios")
@@ -126,6 +126,6 @@ func checkExample(t *testing.T, page, image string) {
 	if status != 0 {
 		t.Fatal(stdout, stderr)
 	}
-	golden.Check(t, page, before+"\n$ "+line+"\n"+stdout+"```"+after)
-	golden.Check(t, image, read(t, plot))
+	script.Check(t, page, before+"\n$ "+line+"\n"+stdout+"```"+after)
+	script.Check(t, image, read(t, plot))
 }

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/core/base/units"
 	"odradek/core/kafka"
-	"odradek/core/log/logholes"
+	"odradek/core/log"
 )
 
 // DumpCommand returns `odradek dump-log`.
@@ -76,7 +76,7 @@ type dump struct {
 	headerKind string // row kind of the last printed header
 	problems   int
 	// segments lists the segments read so far for the current command-line argument.
-	segments []logholes.Segment
+	segments []log.ListedSegment
 	// checkpoints caches the entries of checkpoint files, by path and partition directory.
 	checkpoints map[string]map[string][]kafka.Offset
 }

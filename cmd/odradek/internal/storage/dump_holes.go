@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
-	"odradek/core/log/logholes"
+	"odradek/core/log"
 )
 
 // checkComplete reports records that are missing from a partition directory. Call it after reading
@@ -19,7 +19,7 @@ func (d *dump) checkComplete(dir string, files []string) {
 	}
 	parent, name := filepath.Split(path)
 	marker, err := os.ReadFile(parent + ".kafka_cleanshutdown")
-	evidence := logholes.Log{Segments: d.segments, Clean: err == nil, Marker: string(marker),
+	evidence := log.Listing{Segments: d.segments, Clean: err == nil, Marker: string(marker),
 		RecoveryPoint: int64(d.checkpointed(parent+"recovery-point-offset-checkpoint", name)),
 		Start:         int64(d.checkpointed(parent+"log-start-offset-checkpoint", name)),
 		Epochs: func() string {

@@ -14,7 +14,7 @@ import (
 	"odradek/core/base/units"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/core/log/logholes"
+	"odradek/core/log"
 )
 
 // batchBytesMax limits the allocation for one batch. It is well above the default request size
@@ -51,7 +51,7 @@ func (d *dump) segment(in *os.File, size int64) error {
 	}
 	if filepath.Ext(in.Name()) == ".log" {
 		d.segments = append(d.segments,
-			logholes.Segment{Base: int64(baseOffsetOf(in.Name())), Next: int64(w.next), Keyless: w.keyless})
+			log.ListedSegment{Base: int64(baseOffsetOf(in.Name())), Next: int64(w.next), Keyless: w.keyless})
 	}
 	if w.batches == 0 {
 		d.summary("no batches")

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/assert"
-	"odradek/core/coordinator/group/internal/pace"
+	"odradek/core/coordinator"
 	"odradek/core/kafka"
 )
 
@@ -15,7 +15,7 @@ type Spec struct {
 	// Members is sorted by member ID.
 	Members []Member
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 }
 
 // Topic is an existing topic.

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -25,7 +24,7 @@ type Step struct {
 	// Fits reports whether the records fit in one batch. Nil means no limit.
 	Fits func(...record.Record) bool
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 	// Decision collects the step's records and responses.
 	Decision *coordinator.Decision
 }

@@ -6,7 +6,6 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/offset"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )
 
@@ -25,7 +24,7 @@ func (g *Group) VerifyReload(s *Step, loaded *Group) {
 	case g.state == CompletingRebalance:
 		assert.That(loaded.generation < g.generation, "a generation is written with its assignment")
 	case len(g.members) > int(s.Settings.GroupMaxSize):
-		reloaded.Same("the generation", g.generation, loaded.generation)
+		coordinator.AssertSame("the generation", g.generation, loaded.generation)
 		assert.That(loaded.state == PreparingRebalance, "an oversized group rebalances after a reload")
 	default:
 		g.verifySettled(s, loaded)
@@ -34,15 +33,15 @@ func (g *Group) VerifyReload(s *Step, loaded *Group) {
 
 // verifySettled compares a Stable or Empty group.
 func (g *Group) verifySettled(s *Step, loaded *Group) {
-	reloaded.SameResponse("DescribeGroups", g.probeDescribe(), loaded.probeDescribe())
-	reloaded.SameResponse("the leader's JoinGroup", new(g.joinResponse(g.leaderID, true)),
+	coordinator.AssertSameResponse("DescribeGroups", g.probeDescribe(), loaded.probeDescribe())
+	coordinator.AssertSameResponse("the leader's JoinGroup", new(g.joinResponse(g.leaderID, true)),
 		new(loaded.joinResponse(g.leaderID, true)))
-	reloaded.Same("the retention of offsets", g.retention(), loaded.retention())
+	coordinator.AssertSame("the retention of offsets", g.retention(), loaded.retention())
 	for _, m := range g.members {
 		other := loaded.byID[m.memberID]
-		reloaded.Same("a session timeout", m.sessionTimeoutMs, other.sessionTimeoutMs)
+		coordinator.AssertSame("a session timeout", m.sessionTimeoutMs, other.sessionTimeoutMs)
 		if m.rebalanceTimeoutMs != -1 { // in a record, -1 stands for the session timeout
-			reloaded.Same("a rebalance timeout", m.rebalanceTimeoutMs, other.rebalanceTimeoutMs)
+			coordinator.AssertSame("a rebalance timeout", m.rebalanceTimeoutMs, other.rebalanceTimeoutMs)
 		}
 		s.Decision = &coordinator.Decision{}
 		code := loaded.Heartbeat(s, &kmsg.HeartbeatRequest{MemberID: m.memberID,

@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -96,7 +95,7 @@ type Call struct {
 	// Log may be nil.
 	Log *env.Log
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 	// BatchBytesMax is the size limit of a batch of records, or 0 for none.
 	BatchBytesMax int
 }

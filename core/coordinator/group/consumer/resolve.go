@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -33,7 +32,7 @@ type resolution struct {
 	// resolution.
 	topics  Topics
 	started kafka.Timestamp
-	pace    pace.Func
+	pace    coordinator.Pace
 	// filter limits the topics that can match. Nil allows all.
 	filter coordinator.TopicFilter
 	// todo lists the remaining expressions. For todo[0], next is the name at which to resume and

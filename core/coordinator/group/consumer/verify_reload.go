@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )
 
@@ -15,8 +14,8 @@ import (
 //   - A resolution or downgrade that was too large is tried again.
 //   - The new epoch that waits for an unresolved regular expression may come earlier.
 func (g *Group) VerifyReload(c *Call, loaded *Group) {
-	reloaded.SameResponse("ConsumerGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
-	reloaded.Same("the subscribed topics", g.counts.names.Len(), loaded.counts.names.Len())
+	coordinator.AssertSameResponse("ConsumerGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
+	coordinator.AssertSame("the subscribed topics", g.counts.names.Len(), loaded.counts.names.Len())
 	for name := range g.counts.names.Entries() {
 		assert.That(loaded.Subscribed(name), "a reload preserves the subscribed topics")
 	}
@@ -25,8 +24,8 @@ func (g *Group) VerifyReload(c *Call, loaded *Group) {
 		other, _ := loaded.members.Get(id)
 		assert.That(m.sameMetadata(other), "a reload preserves a member's metadata")
 		assert.That(m.sameCurrent(other), "a reload preserves the epochs that validate commits")
-		reloaded.Same("a revocation deadline", g.limitsRevocation(m), loaded.limitsRevocation(other))
-		if probes < reloaded.ProbesMax {
+		coordinator.AssertSame("a revocation deadline", g.limitsRevocation(m), loaded.limitsRevocation(other))
+		if probes < coordinator.ProbesMax {
 			g.verifyHeartbeat(c, m, loaded)
 			probes++
 		}
@@ -36,11 +35,11 @@ func (g *Group) VerifyReload(c *Call, loaded *Group) {
 // verifyHeartbeat compares a member's next heartbeat, and the session that it starts.
 func (g *Group) verifyHeartbeat(c *Call, m *member, loaded *Group) {
 	live := g.scratchCopy()
-	reloaded.SameDecision("a consumer's next heartbeat", live.probeHeartbeat(*c, m),
+	coordinator.AssertSameDecision("a consumer's next heartbeat", live.probeHeartbeat(*c, m),
 		loaded.scratchCopy().probeHeartbeat(*c, m))
 	session := timer{kind: timerSession, member: m.id}
 	if deadline, renewed := live.timers.set[session]; renewed {
-		reloaded.Same("the length of a session", deadline, loaded.timers.set[session])
+		coordinator.AssertSame("the length of a session", deadline, loaded.timers.set[session])
 	}
 }
 

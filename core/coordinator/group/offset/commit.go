@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 
@@ -46,7 +45,7 @@ func CommitterOf(q *kmsg.OffsetCommitRequest) Committer {
 
 // Commit is an OffsetCommit with its topics resolved.
 type Commit struct {
-	pace  pace.Func
+	pace  coordinator.Pace
 	group string
 	// retentionMillis is the retention that the client requested (versions 2 to 4), or -1.
 	retentionMillis int64
@@ -92,7 +91,7 @@ func (s *Store) NewCommit(topics Topics, q *kmsg.OffsetCommitRequest) *Commit {
 	return newCommit(topics, q, s.Pace)
 }
 
-func newCommit(topics Topics, q *kmsg.OffsetCommitRequest, pace pace.Func) *Commit {
+func newCommit(topics Topics, q *kmsg.OffsetCommitRequest, pace coordinator.Pace) *Commit {
 	c := &Commit{pace: pace, group: q.Group, retentionMillis: q.RetentionTimeMillis,
 		version: q.Version}
 	c.Topics = c.oneTopic[:0]

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/base/opaque"
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -30,7 +29,7 @@ func (k Key) Compare(other Key) int {
 // Store holds committed offsets. Create one with NewStore.
 type Store struct {
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 
 	groups *order.Map[string, *offsets]
 	open   open
@@ -135,8 +134,8 @@ func (s *Store) WriteTombstone(group string, key Key, d *coordinator.Decision) {
 	d.Write(&record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition})
 }
 
-// DeleteGroup writes tombstones for a group's offsets until the batch is full. It reports whether it
-// covered all of them.
+// DeleteGroup writes tombstones for a group's offsets until the batch is full. It reports whether
+// it covered all of them.
 func (s *Store) DeleteGroup(group string, capacity *coordinator.Capacity, d *coordinator.Decision) (all bool) {
 	for key := range s.Of(group) {
 		if capacity.Full() {

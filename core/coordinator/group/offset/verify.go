@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/kafka"
 )
 
@@ -23,14 +23,14 @@ func (s *Store) VerifyReload(topics Topics, loaded *Store) {
 	live := *s
 	live.Pace = nil
 	groups := slices.Collect(s.Groups(""))
-	reloaded.Same("the groups that have offsets", groups, slices.Collect(loaded.Groups("")))
+	coordinator.AssertSame("the groups that have offsets", groups, slices.Collect(loaded.Groups("")))
 	for _, group := range groups {
 		want := s.contents(group)
 		got := loaded.contents(group)
 		if !slices.Equal(want, got) {
-			reloaded.Same("a group's offsets", want, got)
+			coordinator.AssertSame("a group's offsets", want, got)
 		}
-		reloaded.SameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
+		coordinator.AssertSameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
 	}
 }
 

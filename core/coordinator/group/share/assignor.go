@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/kafka"
 	"odradek/core/order"
 )
@@ -16,7 +16,7 @@ const assignorName = "simple"
 // assignSimple returns a target for each member. Every topic in assignable must have a subscriber.
 // If all members have the same subscription, all partitions are balanced together. Otherwise each
 // topic is balanced separately.
-func assignSimple(members []assign.Member, assignable assign.Set, pace pace.Func) []assign.Set {
+func assignSimple(members []assign.Member, assignable assign.Set, pace coordinator.Pace) []assign.Set {
 	pools := [][]kafka.TopicPartition{flatten(assignable)}
 	differs := func(m assign.Member) bool {
 		a, b := m.Topics, members[0].Topics

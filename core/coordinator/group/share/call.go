@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/env"
 	"odradek/core/kafka"
 )
@@ -38,7 +37,7 @@ type Call struct {
 	Hashes   *consumer.TopicHashes
 	Log      env.Log
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 	// Decision receives the records. They must be applied before the group's next operation.
 	Decision *coordinator.Decision
 }

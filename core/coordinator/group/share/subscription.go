@@ -3,10 +3,10 @@ package share
 import (
 	"slices"
 
+	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/internal/namelist"
-	"odradek/core/coordinator/group/internal/pace"
 )
 
 // summary is what heartbeats derive from all subscribed topics. The group caches it, so that a
@@ -76,7 +76,7 @@ func (g *Group) listChanges(names []string, ids ...string) (leaving, entering []
 }
 
 // subscription returns the sorted union of the distinct subscriptions after the given changes.
-func (g *Group) subscription(pace pace.Func, leaving, entering [][]string) (names []string) {
+func (g *Group) subscription(pace coordinator.Pace, leaving, entering [][]string) (names []string) {
 	lists := slices.Clone(entering)
 	for list := range g.lists.Lists() {
 		if len(leaving) > 0 && namelist.Equal(list, leaving[0]) { // both are in the pool's order

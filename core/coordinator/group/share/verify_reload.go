@@ -8,7 +8,6 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/internal/timer"
-	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/order"
 )
 
@@ -16,21 +15,21 @@ import (
 // leaves g unchanged, and is for tests and the simulator. The only legal difference is that
 // sessions and the backoff of short heartbeat intervals restart.
 func (g *Group) VerifyReload(c *Call, loaded *Group) {
-	reloaded.SameResponse("ShareGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
-	reloaded.Same("the initialized partitions", g.InitializedTopics(c.Topics),
+	coordinator.AssertSameResponse("ShareGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
+	coordinator.AssertSame("the initialized partitions", g.InitializedTopics(c.Topics),
 		loaded.InitializedTopics(c.Topics))
-	reloaded.Same("whether a group has share state", g.HasState(c.Topics), loaded.HasState(c.Topics))
+	coordinator.AssertSame("whether a group has share state", g.HasState(c.Topics), loaded.HasState(c.Topics))
 	if want, got := g.Work(c.Topics), loaded.Work(c.Topics); !want.Empty() || !got.Empty() {
-		reloaded.Same("the work for the share coordinator", want, got)
+		coordinator.AssertSame("the work for the share coordinator", want, got)
 	}
 	probes := 0
 	for id, m := range g.members.Entries() {
 		assert.That(g.sessions.Due() <= max(m.deadline, c.Now+1), "the timer fires by every deadline")
 		assert.That(loaded.sessions.Due() <= c.Now, "a reload starts the sessions at once")
-		reloaded.Same("a member's previous epoch", g.currentOf(id).PreviousMemberEpoch,
+		coordinator.AssertSame("a member's previous epoch", g.currentOf(id).PreviousMemberEpoch,
 			loaded.currentOf(id).PreviousMemberEpoch)
-		if probes < reloaded.ProbesMax {
-			reloaded.SameDecision("a share consumer's next heartbeat",
+		if probes < coordinator.ProbesMax {
+			coordinator.AssertSameDecision("a share consumer's next heartbeat",
 				g.scratchCopy().probeHeartbeat(*c, id), loaded.scratchCopy().probeHeartbeat(*c, id))
 			probes++
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
@@ -30,7 +29,7 @@ func (g *Group) Apply(r record.Streams) {
 		})
 	case *record.StreamsGroupTargetAssignmentMember:
 		g.change(r.MemberID, func(m *member) {
-			m.hasTarget, m.target = r.Value != nil, tasks.Assignment{}
+			m.hasTarget, m.target = r.Value != nil, topology.Assignment{}
 			if m.hasTarget {
 				m.target = decodeTasks(r.Value.Tasks)
 			}
@@ -81,29 +80,29 @@ func decodeCurrent(v *record.StreamsGroupCurrentMemberAssignmentValue) current {
 	}
 	c := current{epoch: v.MemberEpoch, previousEpoch: v.PreviousMemberEpoch,
 		state: memberState(v.State), assigned: decodeTasks(v.Assigned),
-		revoking: decodeTasks(v.PendingRevocation), since: map[tasks.ID]kafka.MemberEpoch{}}
+		revoking: decodeTasks(v.PendingRevocation), since: map[topology.TaskID]kafka.MemberEpoch{}}
 	for _, entry := range slices.Concat(v.Assigned.Active, v.PendingRevocation.Active) {
 		for i, p := range entry.Partitions {
 			epoch := v.MemberEpoch // older records have no assignment epochs
 			if len(entry.AssignmentEpochs) == len(entry.Partitions) {
 				epoch = entry.AssignmentEpochs[i]
 			}
-			c.since[tasks.ID{Subtopology: entry.SubtopologyID, Partition: p}] = epoch
+			c.since[topology.TaskID{Subtopology: entry.SubtopologyID, Partition: p}] = epoch
 		}
 	}
 	return c
 }
 
 // decodeTasks ignores warm-up tasks, which Kafka 4.4 never assigns.
-func decodeTasks(stored record.Tasks) tasks.Assignment {
-	decode := func(list []record.TaskIDs) tasks.Set {
-		var ids []tasks.ID
+func decodeTasks(stored record.Tasks) topology.Assignment {
+	decode := func(list []record.TaskIDs) topology.TaskSet {
+		var ids []topology.TaskID
 		for _, entry := range list {
 			for _, p := range entry.Partitions {
-				ids = append(ids, tasks.ID{Subtopology: entry.SubtopologyID, Partition: p})
+				ids = append(ids, topology.TaskID{Subtopology: entry.SubtopologyID, Partition: p})
 			}
 		}
-		return tasks.NewSet(ids)
+		return topology.NewTaskSet(ids)
 	}
-	return tasks.Assignment{Active: decode(stored.Active), Standby: decode(stored.Standby)}
+	return topology.Assignment{Active: decode(stored.Active), Standby: decode(stored.Standby)}
 }

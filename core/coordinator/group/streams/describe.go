@@ -3,7 +3,7 @@ package streams
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 )
 
 // assignorName is the name of the only task assignor.
@@ -43,6 +43,6 @@ func (m *member) describe(p progress) kmsg.StreamsGroupDescribeResponseGroupMemb
 	return d
 }
 
-func describeTasks(a tasks.Assignment) kmsg.StreamsAssignment {
+func describeTasks(a topology.Assignment) kmsg.StreamsAssignment {
 	return kmsg.StreamsAssignment{ActiveTasks: a.Active.Wire(), StandbyTasks: a.Standby.Wire()}
 }

@@ -33,8 +33,8 @@ type description struct {
 	graph  *processorGraph
 	bytes  int
 	author string
-	// requestedFrom is the member from which the description was last requested. It has until retryAt to send
-	// it.
+	// requestedFrom is the member from which the description was last requested. It has until retryAt
+	// to send it.
 	requestedFrom string
 	retryAt       kafka.Instant
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 )
 
 type (
@@ -51,7 +51,7 @@ func (s *step) appendEndpoint(table []endpointPartitions, m *member) []endpointP
 
 // inputPartitions lists the partitions that the given tasks read. A topic can have fewer partitions
 // than its subtopology has tasks, so task numbers beyond the topic's partition count are left out.
-func (s *step) inputPartitions(set tasks.Set) (list []activePartitions) {
+func (s *step) inputPartitions(set topology.TaskSet) (list []activePartitions) {
 	for _, entry := range set.Wire() {
 		for _, topic := range s.topology.Inputs[entry.SubtopologyID] {
 			if n, _ := slices.BinarySearch(entry.Partitions, s.layout.Partitions[topic]); n > 0 {

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
@@ -106,12 +105,12 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 }
 
 // reportedTasks returns the tasks that a member claims to own, or nil if it does not report them.
-func reportedTasks(q *kmsg.StreamsGroupHeartbeatRequest) *tasks.Assignment {
+func reportedTasks(q *kmsg.StreamsGroupHeartbeatRequest) *topology.Assignment {
 	if q.ActiveTasks == nil {
 		return nil
 	}
-	return &tasks.Assignment{Active: tasks.FromWire(q.ActiveTasks),
-		Standby: tasks.FromWire(q.StandbyTasks)}
+	return &topology.Assignment{Active: topology.TasksFromWire(q.ActiveTasks),
+		Standby: topology.TasksFromWire(q.StandbyTasks)}
 }
 
 // useTopology resolves the group's topology. The first member's topology becomes the group's.
@@ -147,7 +146,7 @@ func (s *step) checkTasks(m *member, q *kmsg.StreamsGroupHeartbeatRequest) *Reje
 			return unknownSubtopology(entry.SubtopologyID)
 		}
 		for _, p := range entry.Partitions {
-			id := tasks.ID{Subtopology: entry.SubtopologyID, Partition: p}
+			id := topology.TaskID{Subtopology: entry.SubtopologyID, Partition: p}
 			if !s.layout.Has(id) && !m.assigned.Has(id) && !m.revoking.Has(id) {
 				return reject(kafka.ErrInvalidRequest, "Task %d for subtopology %s is invalid. "+
 					"Number of tasks for this subtopology: %d", p, id.Subtopology, count)

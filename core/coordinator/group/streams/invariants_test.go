@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 	"odradek/dev/testkit/suite"
 	_ "odradek/dev/testkit/suite/fixedseed"
@@ -107,11 +107,11 @@ func (m *model) beat(c *client) {
 }
 
 // assignments returns the current assignment of each member that is not fenced.
-func (m *model) assignments() map[string]tasks.Assignment {
-	all := map[string]tasks.Assignment{}
+func (m *model) assignments() map[string]topology.Assignment {
+	all := map[string]topology.Assignment{}
 	for _, member := range m.describe().Members {
-		all[member.MemberID] = tasks.Assignment{Active: tasks.FromWire(member.Assignment.ActiveTasks),
-			Standby: tasks.FromWire(member.Assignment.StandbyTasks)}
+		all[member.MemberID] = topology.Assignment{Active: topology.TasksFromWire(member.Assignment.ActiveTasks),
+			Standby: topology.TasksFromWire(member.Assignment.StandbyTasks)}
 	}
 	return all
 }
@@ -121,7 +121,7 @@ func (m *model) checkCommit(c *client, partition int32, transactional bool) {
 		return
 	}
 	_, member := m.assignments()[c.id]
-	owner := member && c.owned.Active.Has(tasks.ID{Subtopology: "0", Partition: partition})
+	owner := member && c.owned.Active.Has(topology.TaskID{Subtopology: "0", Partition: partition})
 	code := m.commit(c.id, c.epoch, "in", partition, transactional)
 	if owner && code != kafka.None || !member && code == kafka.None {
 		m.t.Fatalf("commit by %s (member %v, owner %v): %v", c.id, member, owner, code)
@@ -136,7 +136,7 @@ func (m *model) check() {
 		if _, member := members[c.id]; !member {
 			continue
 		}
-		hold := func(scope string, set tasks.Set) {
+		hold := func(scope string, set topology.TaskSet) {
 			for _, id := range set {
 				key := fmt.Sprint(id, " in ", scope)
 				if holders[key] != "" {
@@ -147,7 +147,7 @@ func (m *model) check() {
 		}
 		running := c.owned.Plus(c.assigned)
 		hold("the group", running.Active)
-		hold("process "+c.id[:1], tasks.NewSet(slices.Concat(running.Active, running.Standby)))
+		hold("process "+c.id[:1], topology.NewTaskSet(slices.Concat(running.Active, running.Standby)))
 	}
 	if d := m.describe(); d.State == "Empty" && d.Epoch != d.AssignmentEpoch {
 		m.t.Fatalf("the empty group has epoch %d and assignment epoch %d", d.Epoch, d.AssignmentEpoch)

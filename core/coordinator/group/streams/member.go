@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 	"odradek/core/order"
 )
@@ -18,7 +18,7 @@ import (
 type member struct {
 	id       string
 	metadata record.StreamsGroupMemberMetadataValue
-	target   tasks.Assignment
+	target   topology.Assignment
 	current
 	// These flags are set if the corresponding record exists.
 	hasMetadata, hasTarget, hasCurrent bool
@@ -30,10 +30,10 @@ type current struct {
 	state                memberState
 	// assigned is the current assignment. revoking holds the tasks whose revocation the member has not
 	// yet confirmed. The member owns both sets.
-	assigned, revoking tasks.Assignment
+	assigned, revoking topology.Assignment
 	// since maps each owned active task to the epoch at which it was assigned. A task without an entry
 	// was assigned at the current epoch. The map is immutable.
-	since map[tasks.ID]kafka.MemberEpoch
+	since map[topology.TaskID]kafka.MemberEpoch
 }
 
 // memberState is a member's reconciliation state, numbered as in its current assignment record.
@@ -53,7 +53,7 @@ func (c *current) reconciledTo(epoch kafka.MemberEpoch) bool {
 	return c.state == stable && c.epoch == epoch
 }
 
-func (c *current) assignedAt(id tasks.ID) kafka.MemberEpoch {
+func (c *current) assignedAt(id topology.TaskID) kafka.MemberEpoch {
 	if epoch, found := c.since[id]; found {
 		return epoch
 	}
@@ -61,7 +61,7 @@ func (c *current) assignedAt(id tasks.ID) kafka.MemberEpoch {
 }
 
 // covers reports whether all owned tasks are still assigned. A standby may have become active.
-func (c *current) covers(owned *tasks.Assignment) bool {
+func (c *current) covers(owned *topology.Assignment) bool {
 	extra := owned.Minus(c.assigned)
 	return len(extra.Active) == 0 && len(extra.Standby.Without(c.assigned.Active.Has)) == 0
 }

@@ -4,13 +4,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
 
 // admit looks up and validates the sender of a heartbeat. For a first join it returns a new member.
 func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
-	owned *tasks.Assignment) (*member, *Rejection) {
+	owned *topology.Assignment) (*member, *Rejection) {
 	epoch := kafka.MemberEpoch(q.MemberEpoch)
 	if q.InstanceID != nil {
 		holder, r := s.g.staticMember(q)
@@ -39,7 +39,7 @@ func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 // checkEpoch accepts the member's current epoch. It also accepts the previous epoch, since a
 // response may have been lost, provided that the member reports only tasks that are still assigned
 // to it.
-func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *tasks.Assignment) *Rejection {
+func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *topology.Assignment) *Rejection {
 	relation := "smaller"
 	switch {
 	case m.state < stable || m.state > unreleased || !m.hasMetadata || s.g.topology == nil:

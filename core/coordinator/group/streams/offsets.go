@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/core/coordinator/group/offset"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
 
@@ -46,7 +46,7 @@ func (g *Group) ownedSince(m *member, epoch kafka.MemberEpoch, topic string, par
 	if len(readers) == 0 {
 		return false
 	}
-	since, owned := m.since[tasks.ID{Subtopology: readers[len(readers)-1], Partition: partition}]
+	since, owned := m.since[topology.TaskID{Subtopology: readers[len(readers)-1], Partition: partition}]
 	return owned && since <= epoch
 }
 

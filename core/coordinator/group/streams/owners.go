@@ -3,7 +3,7 @@ package streams
 import (
 	"slices"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 )
 
 // owners indexes the current assignments by task. It counts a task's owners instead of naming one,
@@ -11,30 +11,30 @@ import (
 type owners struct {
 	// active counts the active copies of each task. copies counts a task's active and standby copies
 	// in each process.
-	active map[tasks.ID]int
+	active map[topology.TaskID]int
 	copies map[processTask]int
 	// former lists, for each task, the processes of the departed members that owned it, oldest first.
 	// A restarted process keeps its ID and its state directory, so the assignor prefers to give the
 	// task back to that process. The lists are only a hint, and are lost when a compacted log is
 	// loaded.
-	former map[tasks.ID][]string
+	former map[topology.TaskID][]string
 }
 
 type processTask struct {
 	process string
-	task    tasks.ID
+	task    topology.TaskID
 }
 
 // formerMax limits the processes remembered per task: enough for an active copy and two standbys.
 const formerMax = 3
 
 func newOwners() owners {
-	return owners{map[tasks.ID]int{}, map[processTask]int{}, map[tasks.ID][]string{}}
+	return owners{map[topology.TaskID]int{}, map[processTask]int{}, map[topology.TaskID][]string{}}
 }
 
 // count adds a member's tasks to the index (delta 1) or removes them (delta -1).
 func (o *owners) count(m *member, delta int) {
-	for _, owned := range []tasks.Assignment{m.assigned, m.revoking} {
+	for _, owned := range []topology.Assignment{m.assigned, m.revoking} {
 		for _, id := range owned.Active {
 			addCount(o.active, id, delta)
 			addCount(o.copies, processTask{m.metadata.ProcessID, id}, delta)
@@ -63,6 +63,6 @@ func (o *owners) remember(m *member) {
 
 // shrink replaces the counts of a group without members, because Go never shrinks a map.
 func (o *owners) shrink() {
-	o.active = map[tasks.ID]int{}
+	o.active = map[topology.TaskID]int{}
 	o.copies = map[processTask]int{}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -35,7 +34,7 @@ func sortedOffsets(reported []kmsg.TaskOffset) []kmsg.TaskOffset {
 	for i := range list {
 		list[i].UnknownTags = kmsg.Tags{}
 	}
-	order.SortStable(list, func(a, b kmsg.TaskOffset) int { return tasks.Of(a).Compare(tasks.Of(b)) })
+	order.SortStable(list, func(a, b kmsg.TaskOffset) int { return topology.TaskOf(a).Compare(topology.TaskOf(b)) })
 	return list
 }
 
@@ -44,16 +43,16 @@ func checkOffsets(reported []kmsg.TaskOffset) *Rejection {
 	if len(reported) > topology.TasksMax {
 		return tooManyTasks()
 	}
-	seen := map[tasks.ID]bool{}
+	seen := map[topology.TaskID]bool{}
 	for _, o := range reported {
 		switch {
 		case len(o.SubtopologyID) > topology.IDBytesMax:
 			return unknownSubtopology(o.SubtopologyID)
-		case seen[tasks.Of(o)]:
+		case seen[topology.TaskOf(o)]:
 			return reject(kafka.ErrInvalidRequest, "Task offsets contain a duplicate entry for "+
 				"subtopology %s and partition %d.", o.SubtopologyID, o.Partition)
 		}
-		seen[tasks.Of(o)] = true
+		seen[topology.TaskOf(o)] = true
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package streams
 import (
 	"slices"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
 
@@ -14,15 +14,15 @@ import (
 // A task that only changes its role stays on the member, which keeps its in-memory stores. An
 // active task becomes a standby when it is revoked, and a standby runs until it becomes active.
 func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
-	owned *tasks.Assignment) current {
+	owned *topology.Assignment) current {
 	if m.reconciledTo(targetEpoch) || mayOwn(owned, m.revoking, m.assigned.Standby) {
 		return m.current
 	}
 	lost, free := m.assigned.Minus(m.target), s.available(m, m.target.Minus(m.assigned))
 	lost.Standby = lost.Standby.Without(m.target.Active.Has)
-	demoted := free.Standby.Without(func(id tasks.ID) bool { return !lost.Active.Has(id) })
+	demoted := free.Standby.Without(func(id topology.TaskID) bool { return !lost.Active.Has(id) })
 	next := current{epoch: targetEpoch, previousEpoch: m.epoch, state: stable, since: m.since,
-		assigned: m.assigned.Minus(lost).Plus(tasks.Assignment{Standby: demoted})}
+		assigned: m.assigned.Minus(lost).Plus(topology.Assignment{Standby: demoted})}
 	if mayOwn(owned, lost, demoted) {
 		next.state, next.revoking, next.epoch = unrevoked, lost, m.epoch
 		if m.state == unrevoked {
@@ -30,7 +30,7 @@ func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
 		}
 		return next
 	}
-	next.assigned = next.assigned.Plus(free).Minus(tasks.Assignment{Standby: free.Active})
+	next.assigned = next.assigned.Plus(free).Minus(topology.Assignment{Standby: free.Active})
 	if !next.assigned.Equal(m.target) {
 		next.state = unreleased
 	}
@@ -39,8 +39,8 @@ func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
 
 // mayOwn reports whether a member may still run one of the lost tasks. Either role counts, because
 // the member may have missed a change of role, but it is allowed to run the given standbys.
-func mayOwn(owned *tasks.Assignment, lost tasks.Assignment, standbys tasks.Set) bool {
-	return slices.ContainsFunc(slices.Concat(lost.Active, lost.Standby), func(id tasks.ID) bool {
+func mayOwn(owned *topology.Assignment, lost topology.Assignment, standbys topology.TaskSet) bool {
+	return slices.ContainsFunc(slices.Concat(lost.Active, lost.Standby), func(id topology.TaskID) bool {
 		return owned == nil || owned.Active.Has(id) || owned.Standby.Has(id) && !standbys.Has(id)
 	})
 }
@@ -49,17 +49,17 @@ func mayOwn(owned *tasks.Assignment, lost tasks.Assignment, standbys tasks.Set) 
 // either role, while another member of the process has a copy, because the threads of a process
 // share one state directory. A task that no longer exists is unavailable too. The target can
 // contain such a task while the next assignment is deferred.
-func (s *step) available(m *member, wanted tasks.Assignment) tasks.Assignment {
+func (s *step) available(m *member, wanted topology.Assignment) topology.Assignment {
 	o := &s.g.owners
-	blocked := func(id tasks.ID) bool {
+	blocked := func(id topology.TaskID) bool {
 		copies := o.copies[processTask{m.metadata.ProcessID, id}]
 		if m.assigned.Has(id) {
 			copies--
 		}
 		return !s.layout.Has(id) || copies > 0
 	}
-	return tasks.Assignment{
-		Active:  wanted.Active.Without(func(id tasks.ID) bool { return blocked(id) || o.active[id] > 0 }),
+	return topology.Assignment{
+		Active:  wanted.Active.Without(func(id topology.TaskID) bool { return blocked(id) || o.active[id] > 0 }),
 		Standby: wanted.Standby.Without(blocked),
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
 
@@ -63,19 +63,19 @@ func (g *Group) metadataRecord(m *member) record.Record {
 	return &record.StreamsGroupMemberMetadata{GroupID: g.id, MemberID: m.id, Value: &value}
 }
 
-func (g *Group) targetRecord(id string, target tasks.Assignment) record.Record {
+func (g *Group) targetRecord(id string, target topology.Assignment) record.Record {
 	return &record.StreamsGroupTargetAssignmentMember{GroupID: g.id, MemberID: id,
 		Value: &record.StreamsGroupTargetAssignmentMemberValue{Tasks: encodeTasks(target)}}
 }
 
 func (g *Group) currentRecord(m *member) record.Record {
-	encode := func(a tasks.Assignment) record.Tasks {
+	encode := func(a topology.Assignment) record.Tasks {
 		stored := encodeTasks(a)
 		for i := range stored.Active {
 			entry := &stored.Active[i]
 			for _, p := range entry.Partitions {
 				entry.AssignmentEpochs = append(entry.AssignmentEpochs,
-					m.assignedAt(tasks.ID{Subtopology: entry.SubtopologyID, Partition: p}))
+					m.assignedAt(topology.TaskID{Subtopology: entry.SubtopologyID, Partition: p}))
 			}
 		}
 		return stored
@@ -86,8 +86,8 @@ func (g *Group) currentRecord(m *member) record.Record {
 			Assigned: encode(m.assigned), PendingRevocation: encode(m.revoking)}}
 }
 
-func encodeTasks(a tasks.Assignment) record.Tasks {
-	encode := func(set tasks.Set) (list []record.TaskIDs) {
+func encodeTasks(a topology.Assignment) record.Tasks {
+	encode := func(set topology.TaskSet) (list []record.TaskIDs) {
 		for _, e := range set.Wire() {
 			list = append(list, record.TaskIDs{SubtopologyID: e.SubtopologyID, Partitions: e.Partitions})
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 	"odradek/dev/testkit/script"
@@ -188,7 +187,7 @@ func applyOptions(q *heartbeat, c *script.Command) {
 				Partition: int32(c.ParseInt(partition)), Offset: int64(c.ParseInt(offset))})
 		case "owns":
 			id, partition, _ := strings.Cut(value, "_")
-			q.ActiveTasks = tasks.Set{{Subtopology: id, Partition: int32(c.ParseInt(partition))}}.Wire()
+			q.ActiveTasks = topology.TaskSet{{Subtopology: id, Partition: int32(c.ParseInt(partition))}}.Wire()
 		default:
 			c.Fatalf("unknown option %s", name)
 		}
@@ -197,7 +196,7 @@ func applyOptions(q *heartbeat, c *script.Command) {
 
 func formatTasks(active, standby []kmsg.TaskIDs) string {
 	names := func(list []kmsg.TaskIDs) (names []string) {
-		for _, id := range tasks.FromWire(list) {
+		for _, id := range topology.TasksFromWire(list) {
 			names = append(names, fmt.Sprintf("%s_%d", id.Subtopology, id.Partition))
 		}
 		return names

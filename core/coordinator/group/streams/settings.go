@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/env"
 )
 
@@ -53,5 +52,5 @@ type Call struct {
 	// Log may be nil.
 	Log env.Log
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 }

@@ -3,7 +3,7 @@ package streams
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
 )
 
@@ -30,7 +30,7 @@ func (g *Group) staticMember(q *kmsg.StreamsGroupHeartbeatRequest) (*member, *Re
 func (m *member) suspended() *member {
 	next := *m
 	next.current = current{epoch: kafka.StaticLeaveEpoch, previousEpoch: m.previousEpoch,
-		state: stable, assigned: m.assigned, since: map[tasks.ID]kafka.MemberEpoch{}}
+		state: stable, assigned: m.assigned, since: map[topology.TaskID]kafka.MemberEpoch{}}
 	for _, id := range m.assigned.Active {
 		next.since[id] = kafka.JoinEpoch
 	}
@@ -54,8 +54,8 @@ func (s *step) rejoinStatic(holder *member,
 	m := *holder
 	s.replaced, m.id, m.epoch = holder.id, q.MemberID, kafka.JoinEpoch
 	if process := q.ProcessID; process != nil && *process != m.metadata.ProcessID {
-		held := func(id tasks.ID) bool { return s.g.owners.copies[processTask{*process, id}] > 0 }
-		m.assigned = tasks.Assignment{Active: m.assigned.Active.Without(held),
+		held := func(id topology.TaskID) bool { return s.g.owners.copies[processTask{*process, id}] > 0 }
+		m.assigned = topology.Assignment{Active: m.assigned.Active.Without(held),
 			Standby: m.assigned.Standby.Without(held)}
 	}
 	return &m, nil

@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/internal/pace"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/order"
 )
 
@@ -16,20 +16,20 @@ type stickySpec struct {
 	// Members must not be empty. Their order breaks ties.
 	Members []stickyMember
 	// Tasks has all tasks, and Stateful those with a changelog.
-	Tasks, Stateful tasks.Set
+	Tasks, Stateful topology.TaskSet
 	// Standbys is the desired number of standbys per stateful task.
 	Standbys int
 	// Former lists, for each task, the processes whose departed members owned it. They may still have
 	// its state on disk.
-	Former map[tasks.ID][]string
+	Former map[topology.TaskID][]string
 	// Pace is called during long computations. It may be nil.
-	Pace pace.Func
+	Pace coordinator.Pace
 }
 
 // stickyMember is a member with its previous target assignment.
 type stickyMember struct {
 	Process  string
-	Previous tasks.Assignment
+	Previous topology.Assignment
 	// Offsets lists the tasks for which the member has reported local state.
 	Offsets []kmsg.TaskOffset
 }
@@ -38,9 +38,9 @@ type assignor struct {
 	*stickySpec
 	*loads
 	// wasActive and wasStandby are the previous owners of each task.
-	wasActive, wasStandby map[tasks.ID][]*loadedMember
+	wasActive, wasStandby map[topology.TaskID][]*loadedMember
 	// reported has, for each task, the members that have reported local state.
-	reported map[tasks.ID][]stateReport
+	reported map[topology.TaskID][]stateReport
 }
 
 type stateReport struct {
@@ -55,13 +55,13 @@ type stateReport struct {
 // copies of a task. Within these rules a task goes where its state already is.
 //
 // The time is O(n log n) in the number of task copies and members. Source: KIP-1071.
-func assignSticky(spec *stickySpec) []tasks.Assignment {
+func assignSticky(spec *stickySpec) []topology.Assignment {
 	a := assignor{
 		stickySpec: spec,
 		loads:      newLoads(spec.Members),
-		wasActive:  map[tasks.ID][]*loadedMember{},
-		wasStandby: map[tasks.ID][]*loadedMember{},
-		reported:   map[tasks.ID][]stateReport{},
+		wasActive:  map[topology.TaskID][]*loadedMember{},
+		wasStandby: map[topology.TaskID][]*loadedMember{},
+		reported:   map[topology.TaskID][]stateReport{},
 	}
 	for i, m := range spec.Members {
 		spec.Pace.Work(len(m.Previous.Active) + len(m.Offsets))
@@ -72,15 +72,15 @@ func assignSticky(spec *stickySpec) []tasks.Assignment {
 			a.wasStandby[id] = append(a.wasStandby[id], a.members[i])
 		}
 		for _, o := range m.Offsets {
-			a.reported[tasks.Of(o)] = append(a.reported[tasks.Of(o)], stateReport{a.members[i], o.Offset})
+			a.reported[topology.TaskOf(o)] = append(a.reported[topology.TaskOf(o)], stateReport{a.members[i], o.Offset})
 		}
 	}
 	a.assignActive()
 	a.assignStandbys(min(spec.Standbys, len(a.processes)-1))
-	result := make([]tasks.Assignment, len(a.members))
+	result := make([]topology.Assignment, len(a.members))
 	for i, m := range a.members {
 		a.Pace.Work(m.load())
-		result[i] = tasks.Assignment{Active: tasks.NewSet(m.active), Standby: tasks.NewSet(m.standby)}
+		result[i] = topology.Assignment{Active: topology.NewTaskSet(m.active), Standby: topology.NewTaskSet(m.standby)}
 	}
 	return result
 }
@@ -88,15 +88,15 @@ func assignSticky(spec *stickySpec) []tasks.Assignment {
 func (a *assignor) assignActive() {
 	a.setQuota(len(a.Tasks))
 	left := interleave(a.Tasks)
-	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasActive[id]) })
-	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasStandby[id]) })
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.wasActive[id]) })
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.wasStandby[id]) })
 	left = slices.DeleteFunc(left, a.offerToReporter)
 	// Assign the tasks with the fewest former processes first.
-	order.SortStable(left, func(x, y tasks.ID) int { return len(a.Former[x]) - len(a.Former[y]) })
-	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.returned(id)) })
+	order.SortStable(left, func(x, y topology.TaskID) int { return len(a.Former[x]) - len(a.Former[y]) })
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.returned(id)) })
 
 	queue := a.processQueue()
-	for _, id := range tasks.NewSet(left) {
+	for _, id := range topology.NewTaskSet(left) {
 		a.Pace.Work(1)
 		p := queue.Pop()
 		// Skip processes that are full. The queue cannot run empty: the quotas add up to the task count,
@@ -140,7 +140,7 @@ func (a *assignor) assignStandbys(count int) {
 }
 
 // offer gives a copy of a task to the least loaded eligible candidate, if there is one.
-func (a *assignor) offer(id tasks.ID, candidates []*loadedMember) bool {
+func (a *assignor) offer(id topology.TaskID, candidates []*loadedMember) bool {
 	a.Pace.Work(1)
 	var best *loadedMember
 	for _, m := range candidates {
@@ -157,7 +157,7 @@ func (a *assignor) offer(id tasks.ID, candidates []*loadedMember) bool {
 
 // offerToReporter gives a copy of a task to the eligible member that has reported the most local
 // state for it, if there is one.
-func (a *assignor) offerToReporter(id tasks.ID) bool {
+func (a *assignor) offerToReporter(id topology.TaskID) bool {
 	reports := a.reported[id]
 	order.SortStable(reports, func(x, y stateReport) int { return cmp.Compare(y.offset, x.offset) })
 	accepts := func(r stateReport) bool { return a.offer(id, []*loadedMember{r.member}) }
@@ -165,7 +165,7 @@ func (a *assignor) offerToReporter(id tasks.ID) bool {
 }
 
 // returned lists the least loaded member of each process in Former[id] that is in the group again.
-func (a *assignor) returned(id tasks.ID) (members []*loadedMember) {
+func (a *assignor) returned(id topology.TaskID) (members []*loadedMember) {
 	for _, name := range a.Former[id] {
 		if p := a.byName[name]; p != nil {
 			members = append(members, p.leastLoaded())
@@ -176,9 +176,9 @@ func (a *assignor) returned(id tasks.ID) (members []*loadedMember) {
 
 // interleave orders tasks by partition first, which alternates the subtopologies. A member that
 // loses tasks because it is above its quota then keeps some tasks of every subtopology.
-func interleave(set tasks.Set) []tasks.ID {
+func interleave(set topology.TaskSet) []topology.TaskID {
 	ids := slices.Clone(set)
-	order.Sort(ids, func(x, y tasks.ID) int {
+	order.Sort(ids, func(x, y topology.TaskID) int {
 		return cmp.Or(cmp.Compare(x.Partition, y.Partition), x.Compare(y))
 	})
 	return ids

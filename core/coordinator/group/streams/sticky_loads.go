@@ -3,7 +3,7 @@ package streams
 import (
 	"cmp"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/order"
 )
 
@@ -13,14 +13,14 @@ type loads struct {
 	processes []*process
 	byName    map[string]*process
 	// copies lists the processes that have each task. The first has the active copy.
-	copies map[tasks.ID][]*process
+	copies map[topology.TaskID][]*process
 	// quota is the number of tasks per member. spare counts the members that may still get one extra.
 	quota, spare int
 }
 
 type loadedMember struct {
 	process         *process
-	active, standby []tasks.ID
+	active, standby []topology.TaskID
 }
 
 func (m *loadedMember) load() int { return len(m.active) + len(m.standby) }
@@ -38,7 +38,7 @@ type queued struct {
 }
 
 func newLoads(members []stickyMember) *loads {
-	l := &loads{byName: map[string]*process{}, copies: map[tasks.ID][]*process{}}
+	l := &loads{byName: map[string]*process{}, copies: map[topology.TaskID][]*process{}}
 	for _, spec := range members {
 		p := l.byName[spec.Process]
 		if p == nil {
@@ -66,7 +66,7 @@ func (l *loads) belowQuota(m *loadedMember) bool {
 }
 
 // give assigns the next copy of a task: first the active one, then the standbys.
-func (l *loads) give(id tasks.ID, m *loadedMember) {
+func (l *loads) give(id topology.TaskID, m *loadedMember) {
 	if m.load() >= l.quota {
 		l.spare--
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
@@ -20,10 +20,10 @@ func TestAssignSticky(t *testing.T) {
 		spec := &stickySpec{Standbys: rapid.IntRange(0, 2).Draw(t, "standbys")}
 		for _, subtopology := range []string{"0", "1"} {
 			for p := range rapid.Int32Range(1, 20).Draw(t, "partitions") {
-				spec.Tasks = append(spec.Tasks, tasks.ID{Subtopology: subtopology, Partition: p})
+				spec.Tasks = append(spec.Tasks, topology.TaskID{Subtopology: subtopology, Partition: p})
 			}
 		}
-		spec.Stateful = spec.Tasks.Without(func(id tasks.ID) bool { return id.Subtopology == "0" })
+		spec.Stateful = spec.Tasks.Without(func(id topology.TaskID) bool { return id.Subtopology == "0" })
 		for range 15 {
 			movesMax := 0
 			if n := len(spec.Members); n > 1 && rapid.IntRange(0, 2).Draw(t, "leave") == 2 {
@@ -48,7 +48,7 @@ func TestAssignSticky(t *testing.T) {
 }
 
 func checkPlacement(t *rapid.T, spec *stickySpec) {
-	active, processes, holders := map[tasks.ID]int{}, map[string]bool{}, map[tasks.ID][]string{}
+	active, processes, holders := map[topology.TaskID]int{}, map[string]bool{}, map[topology.TaskID][]string{}
 	for _, m := range spec.Members {
 		processes[m.Process] = true
 		if extra := len(m.Previous.Active) - len(spec.Tasks)/len(spec.Members); extra < 0 || extra > 1 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/core/assert"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 )
 
 // Verify asserts the invariants that hold between decisions, whatever the clients send. It visits
@@ -13,7 +13,7 @@ import (
 func (g *Group) Verify() {
 	assert.That(g.Exists(), "a streams group in memory has records")
 	assert.That(g.assignmentEpoch() <= g.inputs().Epoch, "assignment epoch <= group epoch")
-	targeted, instances := map[tasks.ID]bool{}, map[string]bool{}
+	targeted, instances := map[topology.TaskID]bool{}, map[string]bool{}
 	bytes := 0
 	for _, m := range g.members.Entries() {
 		assert.That(m.epoch <= g.assignmentEpoch(), "member epoch <= assignment epoch")
@@ -39,7 +39,7 @@ func (g *Group) Verify() {
 
 // verifyOwners recomputes the owner index without its methods, which would repeat their mistakes.
 func (g *Group) verifyOwners() {
-	active, copies := map[tasks.ID]int{}, map[processTask]int{}
+	active, copies := map[topology.TaskID]int{}, map[processTask]int{}
 	for _, m := range g.members.Entries() {
 		owned := slices.Concat(m.assigned.Active, m.revoking.Active)
 		for _, id := range owned {

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/internal/reloaded"
 )
 
 // VerifyReload asserts that a group that has just been loaded from the log responds like g. It
@@ -15,7 +14,7 @@ import (
 // omits may differ.
 func (g *Group) VerifyReload(c *Call, loaded *Group) {
 	want, got := g.scratchCopy(), loaded.scratchCopy()
-	reloaded.SameResponse("StreamsGroupDescribe", want.probeDescribe(c), got.probeDescribe(c))
+	coordinator.AssertSameResponse("StreamsGroupDescribe", want.probeDescribe(c), got.probeDescribe(c))
 	probes := 0
 	for id, m := range g.members.Entries() {
 		other, _ := loaded.members.Get(id)
@@ -23,8 +22,8 @@ func (g *Group) VerifyReload(c *Call, loaded *Group) {
 		assert.That(maps.Equal(m.since, other.since), "a reload preserves the assignment epochs")
 		assert.That(loaded.timers.members[id].session.Due() == c.Now.Plus(c.Settings.SessionTimeout),
 			"a reload starts a full session")
-		if probes < reloaded.ProbesMax {
-			reloaded.SameDecision("a stream thread's next heartbeat", want.probeHeartbeat(*c, m),
+		if probes < coordinator.ProbesMax {
+			coordinator.AssertSameDecision("a stream thread's next heartbeat", want.probeHeartbeat(*c, m),
 				got.probeHeartbeat(*c, m))
 			probes++
 		}

@@ -12,7 +12,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/streams"
-	"odradek/core/coordinator/group/streams/internal/tasks"
+	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/coordinator/shadowlog"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -163,7 +163,7 @@ type client struct {
 	id                   string
 	epoch, endpointEpoch int32
 	// owned is the set of running tasks, and assigned the last assignment received.
-	owned, assigned tasks.Assignment
+	owned, assigned topology.Assignment
 }
 
 func (w *world) request(c *client) *heartbeat {
@@ -184,8 +184,8 @@ func (c *client) receive(r *kmsg.StreamsGroupHeartbeatResponse) {
 	}
 	c.epoch, c.endpointEpoch = r.MemberEpoch, r.EndpointInformationEpoch
 	if r.ActiveTasks != nil {
-		c.assigned = tasks.Assignment{Active: tasks.FromWire(r.ActiveTasks),
-			Standby: tasks.FromWire(r.StandbyTasks)}
+		c.assigned = topology.Assignment{Active: topology.TasksFromWire(r.ActiveTasks),
+			Standby: topology.TasksFromWire(r.StandbyTasks)}
 	}
 }
 

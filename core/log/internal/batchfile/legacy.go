@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 )
 
 // Kafka wrote message formats v0 and v1 before 0.11, and until 4.0 for topics configured to use

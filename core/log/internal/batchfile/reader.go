@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"odradek/core/env"
-	"odradek/core/log/internal/fileio"
+	"odradek/core/internal/fileio"
 	"odradek/core/task"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 

@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/core/internal/chunked"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
@@ -42,7 +42,7 @@ var ErrSnapshot = errors.New("corrupt producer snapshot")
 // WriteSnapshot atomically writes a .snapshot file. The table must not change meanwhile.
 func (tb *Table) WriteSnapshot(t *task.Task, disk env.Disk, name string) (SnapshotSum, error) {
 	var sum SnapshotSum
-	err := chunked.Replace(t, disk, name, name+".tmp", func(w *chunked.Writer) error {
+	err := fileio.ReplaceChunked(t, disk, name, name+".tmp", func(w *fileio.ChunkWriter) error {
 		header := tb.encodeSnapshot(w.Append)
 		w.SetHeader(header)
 		sum = sumOf(binary.BigEndian.Uint32(header[2:]))
@@ -163,7 +163,7 @@ func (tb *Table) addSnapshotEntry(e []byte) {
 // the table after an error.
 func (tb *Table) DecodeSnapshot(t *task.Task, bytes []byte) error {
 	d := snapshotDecoder{into: tb}
-	for chunk := range slices.Chunk(bytes, chunked.Bytes) {
+	for chunk := range slices.Chunk(bytes, fileio.ChunkBytes) {
 		d.add(chunk)
 		t.Pace(len(chunk) / snapshotEntrySize)
 	}
@@ -184,7 +184,7 @@ func ReadSnapshot(t *task.Task, disk env.Disk, name string, into *Table) (Snapsh
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	d := snapshotDecoder{into: into}
-	if err := chunked.Read(t, file, d.add); err != nil {
+	if err := fileio.ReadChunked(t, file, d.add); err != nil {
 		return SnapshotFile{}, err
 	}
 	return SnapshotFile{d.size, sumOf(d.sum)}, d.finish()

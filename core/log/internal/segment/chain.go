@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 

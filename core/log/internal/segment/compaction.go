@@ -3,7 +3,7 @@ package segment
 import (
 	"fmt"
 
-	"odradek/core/log/internal/fileio"
+	"odradek/core/internal/fileio"
 	"odradek/core/log/internal/filename"
 )
 

@@ -6,9 +6,9 @@ import (
 	"math"
 
 	"odradek/core/batch"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/task"
 )

@@ -1,9 +1,9 @@
 package segment
 
 import (
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/digest"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 

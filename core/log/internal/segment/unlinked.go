@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"odradek/core/env"
+	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/order"
 	"odradek/core/task"
 )

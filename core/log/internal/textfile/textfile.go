@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/env"
-	"odradek/core/log/internal/fileio"
+	"odradek/core/internal/fileio"
 	"odradek/core/task"
 )
 

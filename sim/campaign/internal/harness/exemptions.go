@@ -52,8 +52,8 @@ func (r *Run) HasRotted(dir string) bool {
 	return r.Shape.Nodes == 1 && (on.Garbled(dir) || (r.Shape.BitRot && on.IsCorrupt(dir)))
 }
 
-// MayHaveLostData reports whether the node may have lost stored data of a replica. It may discover that at
-// any later time.
+// MayHaveLostData reports whether the node may have lost stored data of a replica. It may discover
+// that at any later time.
 func (n *Node) MayHaveLostData(dir string) bool {
 	isHit := func(d *disk.Disk) bool { return d.IsCorrupt(dir) }
 	return n.LostLogDir || slices.ContainsFunc(n.Disks(), isHit)

@@ -47,8 +47,8 @@ const (
 	slowdown     = 10
 	slowPauseMax = 60 * time.Millisecond
 	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One out of longTimeoutOneIn
-	// connections keeps the default timeout, client.RequestTimeout, and so receives the late responses of a
-	// deposed leader.
+	// connections keeps the default timeout, client.RequestTimeout, and so receives the late responses
+	// of a deposed leader.
 	shortDialTimeout    = 50 * time.Millisecond
 	shortRequestTimeout = 350 * time.Millisecond
 	longTimeoutOneIn    = 6

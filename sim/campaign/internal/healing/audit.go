@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	protocol "odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/disk"
@@ -50,12 +50,12 @@ func (a audit) unrepaired() string {
 }
 
 func (a audit) defectOf(p partition) string {
-	for _, id := range lists.Without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
+	for _, id := range order.Without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
 		if p.Leader != kafka.NoBroker && !a.hasFullDisk(id) {
 			return fmt.Sprintf("lacks the healthy broker %d in its ISR", id)
 		}
 	}
-	if lost := lists.Without(p.unavailable(a.img), p.AddingReplicas...); len(lost) > 0 {
+	if lost := order.Without(p.unavailable(a.img), p.AddingReplicas...); len(lost) > 0 {
 		if !a.excusesLoss(p, lost) {
 			return fmt.Sprintf("has lost its replicas on %v", lost)
 		}
@@ -164,7 +164,7 @@ func (a audit) hasFullDisk(id kafka.BrokerID) bool {
 }
 
 func (a audit) keepsRacks(p partition, source, target kafka.BrokerID) bool {
-	return a.rackCount(append(lists.Without(p.Replicas, source), target)) >= a.rackCount(p.Replicas)
+	return a.rackCount(append(order.Without(p.Replicas, source), target)) >= a.rackCount(p.Replicas)
 }
 
 func (a audit) fits(p partition, id kafka.BrokerID, percent int64) bool {

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"time"
 
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/exempt"
 	"odradek/sim/internal/disturbance"
@@ -91,7 +91,7 @@ func (c *checker) countCopying(img *image.Image, at kafka.Instant) (count int) {
 		if m.IsLocal() {
 			sources = append(sources, m.Source)
 		}
-		if slices.ContainsFunc(lists.Without(sources, p.unavailable(img)...), isHealthy) {
+		if slices.ContainsFunc(order.Without(sources, p.unavailable(img)...), isHealthy) {
 			count++
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/checks"
@@ -227,13 +227,13 @@ func (c change) checkStart(m ledger.Move) {
 
 func (c change) checkRedundancy() {
 	complete := slices.Concat(c.was.ISR, c.was.ELR)
-	removed := lists.Without(c.was.Replicas, c.now.Replicas...)
+	removed := order.Without(c.was.Replicas, c.now.Replicas...)
 	// A reassignment completes in the decision that adds its target to the ISR.
 	completes := slices.Equal(c.was.goal(), c.now.Replicas) && len(c.now.ISR) > 0
 	switch {
 	case len(c.now.goal()) != len(c.was.goal()):
 		c.fail(redundancyRule, "%v becomes %v, with another replication factor", c.was, c.now)
-	case len(removed) > 0 && !completes && len(lists.Without(complete, removed...)) == 0:
+	case len(removed) > 0 && !completes && len(order.Without(complete, removed...)) == 0:
 		c.fail(redundancyRule, "%v becomes %v, without a complete replica", c.was, c.now)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/core/protocol/healing/healingconfig"
 )
 
@@ -56,11 +56,11 @@ func (p partition) isReassigning() bool { return len(p.AddingReplicas)+len(p.Rem
 
 // origin returns the replicas before the reassignment in flight, and goal those after it.
 func (p partition) origin() []kafka.BrokerID {
-	return lists.Without(p.Replicas, p.AddingReplicas...)
+	return order.Without(p.Replicas, p.AddingReplicas...)
 }
 
 func (p partition) goal() []kafka.BrokerID {
-	return lists.Without(p.Replicas, p.RemovingReplicas...)
+	return order.Without(p.Replicas, p.RemovingReplicas...)
 }
 
 // unavailable returns the replicas on inactive brokers and in offline directories.
@@ -71,7 +71,7 @@ func (p partition) unavailable(img *image.Image) []kafka.BrokerID {
 }
 
 func sameSet(a, b []kafka.BrokerID) bool {
-	return len(a) == len(b) && len(lists.Without(a, b...)) == 0
+	return len(a) == len(b) && len(order.Without(a, b...)) == 0
 }
 
 func isActive(img *image.Image, id kafka.BrokerID) bool {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/harness"
@@ -17,15 +17,15 @@ import (
 type orders struct {
 	// open lists the requests that may have taken effect, or may yet do so. confirmed lists those
 	// that have succeeded since the last unpinning.
-	open, confirmed []*order
+	open, confirmed []*reassignment
 	// unpinsInFlight includes the requests whose response was lost.
 	unpinsInFlight int
 	settings       map[setting]bool
 	pausedUntil    kafka.Instant
 }
 
-// order is a reassignment, or a cancellation if replicas is nil.
-type order struct {
+// reassignment is a reassignment, or a cancellation if replicas is nil.
+type reassignment struct {
 	id       kafka.TopicPartition
 	replicas []kafka.BrokerID
 	// pins is set once the order has reassigned the partition or cancelled the healer's move.
@@ -37,14 +37,14 @@ type order struct {
 
 func newOrders() orders { return orders{settings: map[setting]bool{}} }
 
-func (o *orders) send(id kafka.TopicPartition, replicas []kafka.BrokerID) *order {
-	sent := &order{id: id, replicas: replicas}
+func (o *orders) send(id kafka.TopicPartition, replicas []kafka.BrokerID) *reassignment {
+	sent := &reassignment{id: id, replicas: replicas}
 	o.open = append(o.open, sent)
 	return sent
 }
 
-func (o *orders) confirm(sent *order) {
-	o.open = slices.DeleteFunc(o.open, func(other *order) bool { return other == sent })
+func (o *orders) confirm(sent *reassignment) {
+	o.open = slices.DeleteFunc(o.open, func(other *reassignment) bool { return other == sent })
 	o.confirmed = append(o.confirmed, sent)
 }
 
@@ -54,7 +54,7 @@ func (o *orders) confirmUnpin() {
 }
 
 // pin returns the latest order that certainly pins a partition, or nil.
-func (o *orders) pin(id kafka.TopicPartition) *order {
+func (o *orders) pin(id kafka.TopicPartition) *reassignment {
 	for _, one := range slices.Backward(o.confirmed) {
 		if one.id == id && one.pins && o.unpinsInFlight == 0 {
 			return one
@@ -66,14 +66,14 @@ func (o *orders) pin(id kafka.TopicPartition) *order {
 // mayPin reports whether any order may apply to a partition.
 func (o *orders) mayPin(id kafka.TopicPartition) bool {
 	return slices.ContainsFunc(slices.Concat(o.open, o.confirmed),
-		func(one *order) bool { return one.id == id })
+		func(one *reassignment) bool { return one.id == id })
 }
 
 // mayKeep reports whether an order may have cancelled the replacement of a lost replica, either
 // explicitly or by naming that replica.
 func (o *orders) mayKeep(id kafka.TopicPartition, lost []kafka.BrokerID) bool {
-	return slices.ContainsFunc(slices.Concat(o.open, o.confirmed), func(one *order) bool {
-		namesLost := len(lists.Without(lost, one.replicas...)) < len(lost)
+	return slices.ContainsFunc(slices.Concat(o.open, o.confirmed), func(one *reassignment) bool {
+		namesLost := len(order.Without(lost, one.replicas...)) < len(lost)
 		return one.id == id && (one.replicas == nil || namesLost)
 	})
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"odradek/controller/ledger"
-	"odradek/core/base/lists"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/core/placement"
 	"odradek/core/protocol/healing/healingconfig"
 )
@@ -76,13 +76,13 @@ func (a audit) unreturned(p partition) string {
 	if original == nil || a.mode(a.img) != healingconfig.Repair {
 		return ""
 	}
-	for _, id := range lists.Without(original, p.Replicas...) {
+	for _, id := range order.Without(original, p.Replicas...) {
 		isBack := mayReceive(a.img, id) && !a.run.Cluster.Node(id).HasFailedLogDir()
 		if !isBack || a.hasFullDisk(id) || !a.fits(p, id, lowPercent) {
 			continue
 		}
 		keepsRacks := func(substitute kafka.BrokerID) bool { return a.keepsRacks(p, substitute, id) }
-		if slices.ContainsFunc(lists.Without(p.Replicas, original...), keepsRacks) {
+		if slices.ContainsFunc(order.Without(p.Replicas, original...), keepsRacks) {
 			return fmt.Sprintf("does not return to broker %d", id)
 		}
 	}

@@ -123,8 +123,8 @@ func security(s *shape.Shape) server.Security {
 		SigningKeys: func(_, _ string) *sasl.Keys { return keys }, Kerberos: ticketAcceptor{}}
 }
 
-// credentialsAt implements client.Options.CredentialsAt. It returns the nodes' credentials if the address is a
-// controller listener that requires SASL, and nil otherwise.
+// credentialsAt implements client.Options.CredentialsAt. It returns the nodes' credentials if the
+// address is a controller listener that requires SASL, and nil otherwise.
 func credentialsAt(r *harness.Run, to env.Address) *config.Login {
 	forClients := func(n *harness.Node) bool { return to == n.Address() || to == n.SecureAddress() }
 	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {

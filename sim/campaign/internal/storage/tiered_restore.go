@@ -17,7 +17,7 @@ import (
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/internal/restorelink"
+	"odradek/sim/gateway"
 )
 
 const (
@@ -184,7 +184,7 @@ func (s countedStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, er
 // Request implements restore.Cluster.
 func (c *restorer) Request(t *task.Task, broker kafka.BrokerID, q kmsg.Request) (
 	kmsg.Response, error) {
-	link := restorelink.Link{Options: c.Options(), Address: c.address, BeforeSend: c.countCreation}
+	link := gateway.RestoreLink{Options: c.Options(), Address: c.address, BeforeSend: c.countCreation}
 	return link.Request(t, broker, q)
 }
 

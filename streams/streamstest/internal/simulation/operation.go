@@ -143,8 +143,8 @@ func (r *run) changesState() bool {
 	return !reflect.DeepEqual(r.Versions[0].Graph.Describe().States, r.graph().Describe().States)
 }
 
-// isRejection reports whether a process has stopped because the user's upgrade is incompatible. That
-// must happen before the upgrade has run any task.
+// isRejection reports whether a process has stopped because the user's upgrade is incompatible.
+// That must happen before the upgrade has run any task.
 func (r *run) isRejection(p *process) bool {
 	_, conflict := errors.AsType[*manifest.ConflictError](p.err)
 	ran := func(p *process) bool { return p.Version > 0 && p.opened }

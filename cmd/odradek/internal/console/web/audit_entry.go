@@ -53,7 +53,8 @@ func AuditOf(r *http.Request) *AuditEntry {
 	return &AuditEntry{}
 }
 
-// AuditRejection records a rejection that occurs before routing. Call it before writing the response.
+// AuditRejection records a rejection that occurs before routing. Call it before writing the
+// response.
 func AuditRejection(r *http.Request, status int, reason string) {
 	r.Body = http.MaxBytesReader(nil, r.Body, rejectedFormBytesMax)
 	_ = r.ParseForm() // the line then lacks the form's fields

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"odradek/core/coordinator/group/streams/internal/tasks"
 )
 
 // Status is a status code of StreamsGroupHeartbeat, or Invalid.
@@ -49,16 +47,16 @@ type Layout struct {
 func (l *Layout) Ready() bool { return l.Problem == nil }
 
 // Has reports whether the layout is ready and contains a task.
-func (l *Layout) Has(id tasks.ID) bool {
+func (l *Layout) Has(id TaskID) bool {
 	return id.Partition >= 0 && id.Partition < l.TaskCounts[id.Subtopology]
 }
 
 // Tasks returns all tasks of a layout, and those with a changelog.
-func (t *Topology) Tasks(l *Layout) (all, stateful tasks.Set) {
+func (t *Topology) Tasks(l *Layout) (all, stateful TaskSet) {
 	for _, s := range sortedByID(t.Subtopologies) {
 		first := len(all)
 		for p := range l.TaskCounts[s.SubtopologyID] {
-			all = append(all, tasks.ID{Subtopology: s.SubtopologyID, Partition: p})
+			all = append(all, TaskID{Subtopology: s.SubtopologyID, Partition: p})
 		}
 		if len(s.StateChangelogTopics) > 0 {
 			stateful = append(stateful, all[first:]...)

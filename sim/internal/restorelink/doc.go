@@ -1,2 +1,0 @@
-// Package restorelink connects `odradek remote restore` to a simulated cluster.
-package restorelink

@@ -1,2 +1,0 @@
-// Package simsettings lists the broker settings that a simulated cluster reserves for itself.
-package simsettings
