@@ -134,7 +134,9 @@ func (n *testNode) CheckedWall() kafka.Timestamp {
 	return walltime.Origin(1_700_000_000_000).At(n.Now())
 }
 
-func (n *testNode) Listen(_ env.Address, _ env.Options, handler env.ConnHandler) (env.Listener, error) {
+func (n *testNode) Listen(
+	_ env.Address, _ env.Options, handler env.ConnHandler,
+) (env.Listener, error) {
 	n.acceptor = handler
 	return n, nil
 }

@@ -13,7 +13,8 @@ func TestLateRegistrationDoesNotReplaceItsSuccessor(t *testing.T) {
 	c := newThreeBrokers(t)
 	s := NewSessions(0, time.Second, c.view.Image)
 	for id := range kafka.BrokerID(4) {
-		s.OnHeartbeat(0, &kmsg.BrokerHeartbeatRequest{BrokerID: int32(id + 1), BrokerEpoch: int64(id + 1)})
+		s.OnHeartbeat(0, &kmsg.BrokerHeartbeatRequest{BrokerID: int32(id + 1),
+			BrokerEpoch: int64(id + 1)})
 	}
 	register := func(step string, at time.Duration, incarnation byte, want kafka.ErrorCode) {
 		t.Helper()

@@ -115,7 +115,8 @@ func newLoad() *pair {
 	}
 }
 
-func (p *pair) serve(t testing.TB, w *env.World, handler env.ConnHandler, address chan env.Address) {
+func (p *pair) serve(t testing.TB, w *env.World, handler env.ConnHandler,
+	address chan env.Address) {
 	l, err := w.Network.Listen("127.0.0.1:0", highLimits(), handler)
 	if err != nil {
 		t.Errorf("listen: %v", err)

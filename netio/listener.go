@@ -103,7 +103,9 @@ type listener struct {
 // Listen opens a listening socket. If another shard has already called Listen with the same
 // address, even one with port 0, the two share that shard's socket. Listen may block to resolve a
 // host name, so call it during startup.
-func (s *Shard) Listen(at env.Address, options env.Options, handler env.ConnHandler) (env.Listener, error) {
+func (s *Shard) Listen(
+	at env.Address, options env.Options, handler env.ConnHandler,
+) (env.Listener, error) {
 	host, port, err := splitAddress(at)
 	if err != nil {
 		return nil, err

@@ -18,12 +18,18 @@ type holdingHandler struct {
 	causes []error
 }
 
-func (d *holdingHandler) Opened(env.Conn)                       {}
-func (d *holdingHandler) Received(_ env.Conn, frame *env.Frame) { d.frames = append(d.frames, frame) }
-func (d *holdingHandler) Closed(_ env.Conn, cause error)        { d.causes = append(d.causes, cause) }
+func (d *holdingHandler) Opened(env.Conn) {}
+func (d *holdingHandler) Received(_ env.Conn, frame *env.Frame) {
+	d.frames = append(d.frames, frame)
+}
+func (d *holdingHandler) Closed(_ env.Conn, cause error) {
+	d.causes = append(d.causes, cause)
+}
 
 // connected opens a connection of the shard and returns the peer's socket.
-func connected(t *testing.T, s *Shard, handler env.ConnHandler, options *env.Options) (c *conn, peer int) {
+func connected(
+	t *testing.T, s *Shard, handler env.ConnHandler, options *env.Options,
+) (c *conn, peer int) {
 	t.Helper()
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK, 0)
 	if err != nil {

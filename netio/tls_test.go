@@ -58,12 +58,15 @@ func newMutual() mutual {
 }
 
 // listeningTLS starts a single-shard node. failures receives its handshake errors.
-func listeningTLS(t testing.TB, m mutual, handler env.ConnHandler) (address string, failures chan error) {
+func listeningTLS(
+	t testing.TB, m mutual, handler env.ConnHandler,
+) (address string, failures chan error) {
 	addresses, failures := make(chan env.Address), make(chan error, 100)
 	startNodeWith(t, netio.Config{Shards: 1, TLS: m,
 		HandshakeFailed: func(err error) { failures <- err },
 		Boot: func(w *env.World) {
-			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), handler)).Address()
+			listener, err := encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), handler)
+			addresses <- suite.Must(listener, err).Address()
 		}})
 	return string(<-addresses), failures
 }

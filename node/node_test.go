@@ -246,7 +246,9 @@ func TestWaitReturnsFailures(t *testing.T) {
 		"halt":     func(w *env.World) { w.Halt(errors.New("injected")) },
 		"callback": func(*env.World) { fail() },
 		"task":     func(w *env.World) { w.Loop.Spawn("test", func(*task.Task) { fail() }) },
-		"worker":   func(w *env.World) { w.Loop.Spawn("test", func(t *task.Task) { w.OnWorker(t, fail) }) },
+		"worker": func(w *env.World) {
+			w.Loop.Spawn("test", func(t *task.Task) { w.OnWorker(t, fail) })
+		},
 	} {
 		worlds := make(chan *env.World, 2)
 		ctx := nodeopts.With(t.Context(), nodeopts.Options{Boot: func(w *env.World) { worlds <- w }})

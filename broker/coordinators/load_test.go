@@ -37,8 +37,8 @@ func TestReplay(t *testing.T) {
 	log := []batch.Batch{
 		record(batch.NewBuilder(), "a", "1 1 0"),
 		record(batch.NewBuilder().Producer(7, 0, 0).Transactional(), "b", "2 2 0"),
-		batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, 7, 0, 0),
-		batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 8, 0, 0),
+		batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, 7, 0, 0),
+		batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, 8, 0, 0),
 		record(batch.NewBuilder(), "?of-a-later-version", "what"),
 	}
 	replayed := func(machine coordinator.Machine) (records int64) {

@@ -311,7 +311,8 @@ func remove(id kafka.TopicID) record.Record { return &record.RemoveTopicRecord{T
 
 // deleteTopic returns the records with which the controller deletes a topic.
 func (n *node) deleteTopic(id kafka.TopicID) []record.Record {
-	records, _ := controller.DeleteTopics(controller.ViewOf(n.janitor.Context).At(n.image), nil, &kmsg.DeleteTopicsRequest{
+	view := controller.ViewOf(n.janitor.Context).At(n.image)
+	records, _ := controller.DeleteTopics(view, nil, &kmsg.DeleteTopicsRequest{
 		Version: 6, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}})
 	return records
 }

@@ -69,7 +69,8 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 // isAffected reports whether a metadata change needs a pass.
 func (m *term) isAffected(img, before *image.Image, changes image.Changes) bool {
 	// The registration of a dedicated controller can switch the backup of state topics.
-	switched := controller.UploadsOf(m.Context, before).BacksUpState() != controller.UploadsOf(m.Context, m.Image).BacksUpState()
+	wasBackedUp := controller.UploadsOf(m.Context, before).BacksUpState()
+	switched := wasBackedUp != controller.UploadsOf(m.Context, m.Image).BacksUpState()
 	if !switched && !isRelevant(before, m.Image, changes) {
 		return false
 	}

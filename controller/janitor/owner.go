@@ -188,14 +188,16 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 	}
 	if corrupt != "" && latest > 0 && !ours {
 		m.owns = false
-		return remote.Owner{}, &rejection{"the owner of remote storage is unknown, so nothing is uploaded",
+		return remote.Owner{}, &rejection{
+			"the owner of remote storage is unknown, so nothing is uploaded",
 			"the object `" + remote.OwnerKey + "` is corrupt, and the latest topics are not this cluster's",
 			"if no other cluster uses the prefix, take over with `odradek remote claim`"}
 	}
 	if latest > 0 && !ours && !controller.ViewOf(m.Context).At(img).HasTieredTopics() {
 		// The backup of state topics is on by default, so it is no decision to take a store over.
 		m.owns = false
-		return remote.Owner{}, &rejection{"the owner of remote storage is unknown, so nothing is uploaded",
+		return remote.Owner{}, &rejection{
+			"the owner of remote storage is unknown, so nothing is uploaded",
 			"the object `" + remote.OwnerKey + "` is missing, and the latest topics are not this cluster's",
 			"take over with `odradek remote restore --all` or `odradek remote claim`, or use another " +
 				"prefix"}

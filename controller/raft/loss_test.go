@@ -113,7 +113,8 @@ func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
 	// A shorter log without a voter set does not show that the quorum is static.
 	n.Step(2, &RequestReceived{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
 		Pre: true, Static: true}})
-	n.Step(3, &RequestReceived{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
+	n.Step(3, &RequestReceived{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1},
+		Last: Position{5, 9}}})
 	if n.State().Voted != NoVoter() {
 		t.Errorf("the node has voted again: %+v", n.State())
 	}
@@ -173,7 +174,8 @@ func TestADelayedVoteDoesNotReduceALoss(t *testing.T) {
 		State: State{Epoch: 4, Leader: 1, Voted: Voter{ID: 1}}})
 	n.Step(1, &RequestReceived{Request: &Vote{Epoch: 4, Candidate: Voter{ID: 1}, Last: Position{3, 4},
 		Static: true}})
-	n.Step(2, &RequestReceived{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 3}, Last: Position{4, 10}}})
+	n.Step(2, &RequestReceived{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 3},
+		Last: Position{4, 10}}})
 	if n.State().Voted != NoVoter() {
 		t.Fatalf("the node votes for a log that lacks committed records; its loss is %+v", n.Loss)
 	}

@@ -43,7 +43,8 @@ func TestVote(t *testing.T) {
 		n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}, {ID: 3}},
 			Timing: testTiming, Log: log, Random: &counter{}, State: c.state})
 		saves := false
-		for _, effect := range n.Step(kafka.Instant(time.Millisecond), &RequestReceived{Tag: 7, Request: &Vote{
+		now := kafka.Instant(time.Millisecond)
+		for _, effect := range n.Step(now, &RequestReceived{Tag: 7, Request: &Vote{
 			Epoch: c.epoch, Candidate: Voter{ID: c.candidate}, Last: c.last, Pre: c.pre}}) {
 			switch e := effect.(type) {
 			case *Save:
@@ -80,7 +81,8 @@ func TestPreVoteOverASlowLink(t *testing.T) {
 					if _, isVote := send.Request.(*Vote); !isVote {
 						response = &Response{Leader: kafka.NoBroker, Code: kafka.ErrNotLeaderOrFollower}
 					}
-					responses[now.Plus(trip)] = &ResponseReceived{From: 2, Request: send.Request, Response: response}
+					responses[now.Plus(trip)] = &ResponseReceived{From: 2, Request: send.Request,
+						Response: response}
 				}
 			}
 		}

@@ -136,8 +136,9 @@ var testTiming = Timing{Election: time.Second, Fetch: 2 * time.Second, Backoff: 
 	Retry: 20 * time.Millisecond}
 
 func newWorld(voters, observers int, seed uint64) *world {
-	w := &world{fetchRecordsMax: 100, pending: map[int]*packet{}, partitioned: map[[2]kafka.BrokerID]bool{},
-		leaders: map[kafka.LeaderEpoch]kafka.BrokerID{}}
+	w := &world{fetchRecordsMax: 100, pending: map[int]*packet{},
+		partitioned: map[[2]kafka.BrokerID]bool{},
+		leaders:     map[kafka.LeaderEpoch]kafka.BrokerID{}}
 	for i := range voters + observers {
 		w.machines = append(w.machines, &machine{world: w, self: Voter{ID: kafka.BrokerID(i + 1)},
 			saved: StateOfNew(), random: counter{seed + uint64(i)*977}})

@@ -131,14 +131,14 @@ func TestMalformedControlRecords(t *testing.T) {
 		}
 	}
 	for _, value := range []string{"", "\x00\x00\x00\x00\x00", "\xff\xff\x00\x00\x00\x01"} {
-		if _, err := batch.ReadTransactionMarker(batch.Record{Value: []byte(value)}); err == nil {
+		if _, err := batch.ReadMarker(batch.Record{Value: []byte(value)}); err == nil {
 			t.Errorf("value %x was taken", value)
 		}
 	}
 	// Records of later versions may be longer or have unknown types. Both are accepted.
 	later := batch.Record{Key: []byte{0, 1, 0, 99, 1, 2}, Value: []byte{0, 1, 0, 0, 0, 9, 8, 7}}
 	kind, err := batch.ReadControl(later)
-	marker, err2 := batch.ReadTransactionMarker(later)
+	marker, err2 := batch.ReadMarker(later)
 	if err != nil || err2 != nil || kind != 99 ||
 		marker.CoordinatorEpoch != kafka.LeaderEpoch(9) {
 		t.Errorf("%v %+v, %v %v", kind, marker, err, err2)

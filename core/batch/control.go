@@ -71,15 +71,16 @@ func (m TransactionMarker) Append(dst []byte) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(m.CoordinatorEpoch))
 }
 
-// ReadTransactionMarker decodes the value of an Abort or Commit record. It ignores trailing fields
+// ReadMarker decodes the value of an Abort or Commit record. It ignores trailing fields
 // from later versions.
-func ReadTransactionMarker(r Record) (TransactionMarker, error) {
+func ReadMarker(r Record) (TransactionMarker, error) {
 	if len(r.Value) < transactionMarkerSize {
 		return TransactionMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
 			len(r.Value))
 	}
 	if version := int16(binary.BigEndian.Uint16(r.Value)); version < 0 {
-		return TransactionMarker{}, fmt.Errorf("%w: invalid transaction marker version %d", ErrCorrupt, version)
+		return TransactionMarker{}, fmt.Errorf("%w: invalid transaction marker version %d", ErrCorrupt,
+			version)
 	}
 	epoch := kafka.LeaderEpoch(binary.BigEndian.Uint32(r.Value[2:]))
 	return TransactionMarker{CoordinatorEpoch: epoch}, nil
@@ -99,13 +100,13 @@ func ReadEnd(b Batch) (m TransactionMarker, kind ControlType, ok bool) {
 	if err != nil || kind != Abort && kind != Commit {
 		return m, kind, false
 	}
-	m, err = ReadTransactionMarker(records.Record())
+	m, err = ReadMarker(records.Record())
 	return m, kind, err == nil
 }
 
-// BuildTransactionMarker builds a transaction marker: a transactional control batch with one
+// BuildMarker builds a transaction marker: a transactional control batch with one
 // record, the producer's ID and epoch, and no sequence number.
-func BuildTransactionMarker(
+func BuildMarker(
 	kind ControlType, m TransactionMarker,
 	id kafka.ProducerID, epoch kafka.ProducerEpoch, timestamp kafka.Timestamp,
 ) Batch {

@@ -149,7 +149,7 @@ func TestControlBatchesMatchJava(t *testing.T) {
 	marker := batch.TransactionMarker{CoordinatorEpoch: 77}
 	kinds := map[string]batch.ControlType{"ABORT": batch.Abort, "COMMIT": batch.Commit}
 	for name, want := range kinds {
-		got := batch.BuildTransactionMarker(want, marker, 4711, 3, now)
+		got := batch.BuildMarker(want, marker, 4711, 3, now)
 		got.SetBaseOffset(12)
 		got.SetLeaderEpoch(9)
 		if diff := cmp.Diff([]byte(javaBatch(t, name)), []byte(got)); diff != "" {
@@ -158,7 +158,7 @@ func TestControlBatchesMatchJava(t *testing.T) {
 		records := got.Records(batch.Limits{})
 		for records.Next() {
 			kind, err := batch.ReadControl(records.Record())
-			read, err2 := batch.ReadTransactionMarker(records.Record())
+			read, err2 := batch.ReadMarker(records.Record())
 			if err != nil || err2 != nil || kind != want || read != marker {
 				t.Errorf("%s: read as %v %+v, %v %v", name, kind, read, err, err2)
 			}

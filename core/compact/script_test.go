@@ -50,7 +50,7 @@ func (l *scriptedLog) run(c *script.Command) {
 		l.append(c)
 	case "marker":
 		kind := map[string]batch.ControlType{"commit": batch.Commit, "abort": batch.Abort}[c.Arg(0)]
-		b := batch.BuildTransactionMarker(kind, batch.TransactionMarker{CoordinatorEpoch: 7},
+		b := batch.BuildMarker(kind, batch.TransactionMarker{CoordinatorEpoch: 7},
 			kafka.ProducerID(c.IntOption("pid", 0)), 0, kafka.Timestamp(c.IntOption("at", 0)))
 		b.SetBaseOffset(l.end())
 		if kind == batch.Abort {

@@ -38,7 +38,8 @@ type Network interface {
 	Listen(at Address, options Options, handler ConnHandler) (Listener, error)
 	// Dial connects to another node, blocking until the deadline at most. ConnHandler.Opened is not
 	// called for outbound connections.
-	Dial(t *task.Task, to Address, options Options, handler ConnHandler, deadline kafka.Instant) (Conn, error)
+	Dial(t *task.Task, to Address, options Options, handler ConnHandler,
+		deadline kafka.Instant) (Conn, error)
 	// LimitConnections limits the node's inbound connections across all shards and listeners, in total
 	// and per host. New connections over a limit are closed immediately; existing ones are kept. There
 	// is no limit until it is called.

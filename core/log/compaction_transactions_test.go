@@ -119,7 +119,7 @@ func (m *committedModel) step(t *rapid.T, tt *task.Task, n *node, l *log.Log, op
 			m.commit(m.open[id])
 		}
 		delete(m.open, id)
-		m.append(t, tt, l, batch.BuildTransactionMarker(ending, batch.TransactionMarker{}, id, 0, n.clock.wall))
+		m.append(t, tt, l, batch.BuildMarker(ending, batch.TransactionMarker{}, id, 0, n.clock.wall))
 	case kind < 14:
 		if err := l.Roll(); err != nil {
 			t.Fatal(err)

@@ -26,9 +26,9 @@ func (c *crashTest) transaction(t *task.Task, n *node, l *log.Log, m *model, op 
 		built.Append(kafka.Timestamp(1000+op/16%1000), nil, make([]byte, op/64%500))
 		b = built.Build()
 	case kind < 7:
-		b = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, id, 0, 1000)
+		b = batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, id, 0, 1000)
 	default:
-		b = batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, id, 0, 1000)
+		b = batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, id, 0, 1000)
 	}
 	b.SetLeaderEpoch(c.epoch)
 	for {

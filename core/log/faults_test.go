@@ -488,7 +488,7 @@ func TestAnAbortMarkerDoesNotDependOnItsIndex(t *testing.T) {
 			}
 			return nil
 		}
-		mustAppend(t, l, batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, 1), 0)
+		mustAppend(t, l, batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, 1), 0)
 		disk.Before = nil
 		mustAppend(t, l, records(1, 100, 1), 0)
 		if batches, err := contents(tt, l); err != nil || len(batches) != 3 {

@@ -65,9 +65,9 @@ func (f *filesTest) append(count int) {
 		built.Append(timestamp, nil, []byte("value"))
 		b := built.Build()
 		if i%12 == 4 || i%6 == 5 {
-			b = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, id, 0, timestamp)
+			b = batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, id, 0, timestamp)
 		} else if i%12 == 10 {
-			b = batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, id, 0, timestamp)
+			b = batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, id, 0, timestamp)
 		}
 		b.SetBaseOffset(kafka.Offset(i))
 		b.SetLeaderEpoch(kafka.LeaderEpoch(i / 22))
@@ -259,7 +259,8 @@ func TestMoveDoesNotHideCorruptFiles(t *testing.T) {
 
 func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 	var want []batch.Batch
-	for _, h := range slices.Insert(corruptions(34, 1), 0, corruption{"intact", slices.Clone[[]byte]}) {
+	for _, h := range slices.Insert(corruptions(34, 1), 0,
+		corruption{"intact", slices.Clone[[]byte]}) {
 		f := &filesTest{T: t, name: h.name}
 		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			f.task, f.node, f.log = tt, n, l
@@ -267,7 +268,7 @@ func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 				built := batch.NewBuilder().Transactional().Producer(transactional, 0, kafka.Sequence(i))
 				built.Append(1000, []byte("key"), []byte{byte(i)})
 				mustAppend(t, l, built.Build(), 0)
-				mustAppend(t, l, batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, transactional, 0, 1000), 0)
+				mustAppend(t, l, batch.BuildMarker(kind, batch.TransactionMarker{}, transactional, 0, 1000), 0)
 			}
 			f.must(l.Roll())
 			f.checkpoint()

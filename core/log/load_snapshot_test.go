@@ -59,7 +59,7 @@ func (s *snapshotTest) begin() {
 
 // commit ends the transaction with a new epoch, so that the current state has no trace of it.
 func (s *snapshotTest) commit() {
-	marker := batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, 2, 1, s.node.clock.wall)
+	marker := batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, 2, 1, s.node.clock.wall)
 	mustAppend(s.T, s.log, marker, 0)
 }
 

@@ -241,10 +241,11 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	var unreadable error
-	err = fileio.ReplaceChunked(t, m.target.Disk, name, name+".tmp", func(w *fileio.ChunkWriter) error {
-		unreadable = fileio.ReadChunked(t, file, w.Append)
-		return unreadable
-	})
+	err = fileio.ReplaceChunked(t, m.target.Disk, name, name+".tmp",
+		func(w *fileio.ChunkWriter) error {
+			unreadable = fileio.ReadChunked(t, file, w.Append)
+			return unreadable
+		})
 	if unreadable != nil {
 		return unreadable
 	}

@@ -415,7 +415,7 @@ func TestScanDoesNotReopenATransaction(t *testing.T) {
 			suite.NoError(t, l.Roll())
 			second := keyed(batch.NewBuilder())
 			if ended {
-				second = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, now)
+				second = batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, now)
 			}
 			mustAppend(t, l, second, 1)
 			mustAppend(t, l, keyed(batch.NewBuilder()), 1)

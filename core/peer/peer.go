@@ -99,7 +99,9 @@ func (p *Peer) Connected() bool { return p.conn != nil }
 // response is transferred.
 //
 // Errors wrap ErrGone. After a request has failed in flight, the connection is closed.
-func (p *Peer) Request(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
+func (p *Peer) Request(
+	t *task.Task, q kmsg.Request, deadline kafka.Instant,
+) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
 	if err != nil {

@@ -120,7 +120,7 @@ func (s *Segment) Markers(end kafka.Offset, epoch kafka.LeaderEpoch, now kafka.T
 			markers.Aborted = append(markers.Aborted, AbortedTransaction{id, first, end})
 		}
 		coordinator := max(kafka.LeaderEpoch(binary.BigEndian.Uint32(e[coordinatorAt:])), 0)
-		b := batch.BuildTransactionMarker(kind, batch.TransactionMarker{CoordinatorEpoch: coordinator}, id,
+		b := batch.BuildMarker(kind, batch.TransactionMarker{CoordinatorEpoch: coordinator}, id,
 			kafka.ProducerEpoch(binary.BigEndian.Uint16(e[epochAt:])), now)
 		b.SetBaseOffset(end)
 		b.SetLeaderEpoch(epoch)

@@ -22,7 +22,7 @@ func restored(random uint64) kafka.TopicPartition {
 // openTransactions ends at offset 5. Producer 1 will commit and producer 2 will abort. Producer 3
 // has aborted one transaction, and will commit its second. Producer 4 has none.
 func openTransactions() Segment {
-	abort := batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 3, 7, 1003)
+	abort := batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, 3, 7, 1003)
 	abort.SetBaseOffset(3)
 	abort.SetLeaderEpoch(1)
 	return Segment{

@@ -61,7 +61,7 @@ var dependencies = map[string]string{
 	"github.com/santhosh-tekuri/jsonschema/v6": "schema/jsonschema",
 	"github.com/dlclark/regexp2/v2":            "schema/jsonschema",
 	"github.com/rogpeppe/go-internal/diff":     "schema/formats",
-	"github.com/tidwall/gjson":                 "schema/registry/state jepsen/history sim/apprun lab cmd",
+	"github.com/tidwall/gjson":                 "schema/registry jepsen sim/apprun lab cmd",
 	"github.com/parquet-go/parquet-go":         "connect jepsen/testserver",
 
 	// Stores, and the systems of connectors.

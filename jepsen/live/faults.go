@@ -15,8 +15,8 @@ const (
 	// Each of these constants is the N of a 1-in-N probability for a round in a cluster:
 	//   - severalOneIn: the round may kill several brokers at once.
 	//   - takeoverOneIn: the round waits for new leaders before it heals the fault.
-	//   - freezeOneIn, stopOneIn and partitionOneIn: a round that waits for new leaders replaces the kill
-	//     with a pause, a controlled shutdown or (if enabled) a network partition.
+	//   - freezeOneIn, stopOneIn and partitionOneIn: a round that waits for new leaders replaces the
+	//     kill with a pause, a controlled shutdown or (if enabled) a network partition.
 	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, partitionOneIn = 4, 2, 5, 4, 3
 )
 

@@ -24,8 +24,9 @@ func TestKillRounds(t *testing.T) {
 	t.Parallel()
 	binary := buildBroker(t)
 	for name, k := range map[string]Kill{
-		"alone":     {Bulk: Bulk{Partitions: 20, Bytes: 1 << 20}, Groups: Groups{Count: 3, Members: 2}},
-		"a cluster": {Nodes: 3, NetworkPartitions: runtime.GOOS == "linux", Groups: Groups{Count: 1, Members: 2}},
+		"alone": {Bulk: Bulk{Partitions: 20, Bytes: 1 << 20}, Groups: Groups{Count: 3, Members: 2}},
+		"a cluster": {Nodes: 3, NetworkPartitions: runtime.GOOS == "linux",
+			Groups: Groups{Count: 1, Members: 2}},
 	} {
 		k.Binary, k.Dir, k.Settings = binary, filepath.Join(t.TempDir(), "run"), []string{"--shards", "2"}
 		k.Rounds, k.Producers, k.Partitions, k.Seed = 3, 4, 3, 1

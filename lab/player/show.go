@@ -41,7 +41,8 @@ func (r *run) showValue(s *scenario.Statement) {
 	subject := strings.TrimPrefix(s.Text, "show ")
 	e := r.check(c)
 	if c.Operator != "" && !e.Unknown {
-		r.stage.Narrate(stage.KindShow, "show", fmt.Sprintf("%s is %t (actual %s)", subject, e.OK, e.Actual))
+		r.stage.Narrate(stage.KindShow, "show",
+			fmt.Sprintf("%s is %t (actual %s)", subject, e.OK, e.Actual))
 		return
 	}
 	r.stage.Narrate(stage.KindShow, "show", subject+" = "+e.Actual)

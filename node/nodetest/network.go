@@ -46,8 +46,8 @@ type shardNetwork struct {
 }
 
 // Dial implements env.Network. Across a partition, it waits for Heal or the deadline.
-func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options, handler env.ConnHandler,
-	deadline kafka.Instant) (env.Conn, error) {
+func (s *shardNetwork) Dial(t *task.Task, to env.Address, options env.Options,
+	handler env.ConnHandler, deadline kafka.Instant) (env.Conn, error) {
 	const retransmitInterval = 20 * time.Millisecond
 	for s.blocked(to) {
 		if t.Now() >= deadline {

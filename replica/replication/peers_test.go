@@ -118,7 +118,7 @@ func (w *peerWorld) drawBatch(t *rapid.T) batch.Batch {
 	b := batch.NewBuilder()
 	if id >= 0 && w.replica().Log.InTransaction(id, 0) && rapid.Bool().Draw(t, "marker") {
 		kind := oneOf(t, "outcome", batch.Abort, batch.Commit)
-		return batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, id, 0, w.clock.wall)
+		return batch.BuildMarker(kind, batch.TransactionMarker{}, id, 0, w.clock.wall)
 	}
 	if id >= 0 {
 		b.Producer(id, 0, kafka.NoSequence).Transactional()

@@ -342,7 +342,8 @@ func (r *repair) remedy() string {
 	if len(h.Log.Corruptions()) > 0 {
 		text = fmt.Sprintf("copy a backup of the directory to %s.backup-stray", h.Dir.PathOf(h.Log.Dir()))
 	}
-	if h.Log.Failed() != nil && controller.UploadsOf(h.manager.Context, h.manager.Image).Includes(h.Topic) {
+	if h.Log.Failed() != nil &&
+		controller.UploadsOf(h.manager.Context, h.manager.Image).Includes(h.Topic) {
 		text += fmt.Sprintf("; or recover the uploaded records with `odradek remote restore %s`", h.Topic)
 	} else if h.Log.Failed() != nil && !h.hasOtherInISR() {
 		text += "; or continue without its records: " + h.manager.store.RecoverCommand()

@@ -75,7 +75,8 @@ func (p *partition) fitsDeleted() bool {
 		return false
 	}
 	m := p.manager
-	percentMax, _ := controller.ViewOf(m.partitions.Context).At(m.Image).Layers().Integer(healingconfig.DiskHigh)
+	view := controller.ViewOf(m.partitions.Context).At(m.Image)
+	percentMax, _ := view.Layers().Integer(healingconfig.DiskHigh)
 	free, total := p.Dir.Disk.Space()
 	total -= p.Dir.ReservedBytes()
 	used := total - free + p.Dir.Recovered.DeletedBytes + p.Dir.DeletedBytes

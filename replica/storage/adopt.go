@@ -111,7 +111,8 @@ func (d *Dir) hasRecoveryPointOf(img *image.Image, r assignedReplica) bool {
 	}
 	// Odradek writes the checkpoint only at shutdown. A partition is newer than that if it is in its
 	// first leader epoch, or if it is still being restored, which starts at a higher one.
-	isRestorable := r.topic.Ancestry != "" || controller.ViewOf(d.store.Context).At(img).IsTiered(r.topic.Name)
+	view := controller.ViewOf(d.store.Context).At(img)
+	isRestorable := r.topic.Ancestry != "" || view.IsTiered(r.topic.Name)
 	isNew := r.LeaderEpoch == 0 || (isRestorable && r.RecoveryState == record.Recovering)
 	return d.Recovered.FromKafka || !isNew
 }

@@ -146,7 +146,8 @@ func (p *partition) logWins() bool {
 	if m.isTiered(p.Hosted) {
 		return false
 	}
-	return p.stateKind().IsBrokers() || controller.ViewOf(m.Context).TopicConfig(p.Topic).UncleanLeaderElection
+	view := controller.ViewOf(m.Context)
+	return p.stateKind().IsBrokers() || view.TopicConfig(p.Topic).UncleanLeaderElection
 }
 
 // storeFirstManifest gives an empty partition a manifest; see remote.Topic.Manifests.

@@ -107,7 +107,8 @@ func (m *Manager) start() {
 	}
 	w := m.World
 	m.bucket = &remote.Bucket{Store: w.Objects, Random: w.Random.Fork("remote object names"),
-		OnWorker: w.OnWorker, PageEntries: w.Limit("entries of a remote page", 2, remote.DefaultPageEntries)}
+		OnWorker:    w.OnWorker,
+		PageEntries: w.Limit("entries of a remote page", 2, remote.DefaultPageEntries)}
 	if w.Objects == nil {
 		m.bucket.Store = noStore{}
 	}

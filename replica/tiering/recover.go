@@ -362,7 +362,7 @@ func marker(producer *log.ProducerSnapshot, aborted bool, now kafka.Timestamp) b
 	if aborted {
 		kind = batch.Abort
 	}
-	return batch.BuildTransactionMarker(kind, batch.TransactionMarker{
+	return batch.BuildMarker(kind, batch.TransactionMarker{
 		CoordinatorEpoch: max(producer.CoordinatorEpoch, 0)}, producer.ID, producer.Epoch, now)
 }
 

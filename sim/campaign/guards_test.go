@@ -31,13 +31,15 @@ func violatedRule(t *testing.T, s *shape.Shape, do func(*harness.Node)) string {
 
 func TestUndeclaredFaultFailsTheRun(t *testing.T) {
 	for name, inject := range map[string]func(*harness.Node){
-		"kill":         func(n *harness.Node) { n.Kill() },
-		"shutdown":     func(n *harness.Node) { n.Stop() },
-		"pause":        func(n *harness.Node) { n.Pause() },
-		"clock":        func(n *harness.Node) { n.JumpClock(time.Hour) },
-		"stall":        func(n *harness.Node) { n.Disk().Stall() },
-		"removal":      func(n *harness.Node) { n.Disk().RemoveAll("meta.properties") },
-		"cut":          func(n *harness.Node) { n.Run.World.PartitionLink(n.Node.Node, n.Run.Actors()[0].Node) },
+		"kill":     func(n *harness.Node) { n.Kill() },
+		"shutdown": func(n *harness.Node) { n.Stop() },
+		"pause":    func(n *harness.Node) { n.Pause() },
+		"clock":    func(n *harness.Node) { n.JumpClock(time.Hour) },
+		"stall":    func(n *harness.Node) { n.Disk().Stall() },
+		"removal":  func(n *harness.Node) { n.Disk().RemoveAll("meta.properties") },
+		"cut": func(n *harness.Node) {
+			n.Run.World.PartitionLink(n.Node.Node, n.Run.Actors()[0].Node)
+		},
 		"another kind": func(n *harness.Node) { n.Run.WithFaults(n.PowerLoss, fault.NodeKill) },
 	} {
 		if rule := violatedRule(t, shape.Draw(1, Replication), inject); rule != "faults-declared" {

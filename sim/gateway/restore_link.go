@@ -22,7 +22,9 @@ type RestoreLink struct {
 }
 
 // Request implements restore.Cluster.
-func (l RestoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (kmsg.Response, error) {
+func (l RestoreLink) Request(
+	t *task.Task, to kafka.BrokerID, q kmsg.Request,
+) (kmsg.Response, error) {
 	conn, err := client.Dial(t, l.Options, l.Address(to), t.Now().Plus(client.DialTimeout))
 	if err != nil {
 		return nil, err

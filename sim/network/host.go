@@ -115,7 +115,9 @@ func isLoopback(host string) bool {
 func isAny(host string) bool { return host == "" || host == "0.0.0.0" || host == "[::]" }
 
 // Listen accepts connections at a port of this host.
-func (s *Stack) Listen(at env.Address, o env.Options, handler env.ConnHandler) (env.Listener, error) {
+func (s *Stack) Listen(
+	at env.Address, o env.Options, handler env.ConnHandler,
+) (env.Listener, error) {
 	name, port, err := split(at)
 	if err != nil {
 		return nil, err

@@ -147,7 +147,8 @@ func TestTwoOfThreeServeAfterATotalOutage(t *testing.T) {
 		survivors := []*server.Node{s.nodes[(lost+1)%3], s.nodes[(lost+2)%3]}
 		s.kill(s.nodes[lost], 0)
 		for _, n := range survivors {
-			s.world.PartitionLink(n.Node, s.nodes[lost].Node) // so that dials time out instead of being refused
+			// Dials then time out instead of being refused.
+			s.world.PartitionLink(n.Node, s.nodes[lost].Node)
 			n.PowerLoss()
 		}
 		s.world.RunFor(20 * time.Second)

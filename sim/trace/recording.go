@@ -134,8 +134,9 @@ func (r *Recording) Receive(at kafka.Instant, otherEnd uint64, payload []byte) {
 	for len(s.parts) > 0 && s.parts[0].end <= s.read {
 		s.parts = s.parts[1:]
 	}
-	r.Messages = append(r.Messages, Message{Connection: index / 2, IsResponse: index%2 == 1, Sent: sent,
-		Received: at, Bytes: size, Payload: append([]byte(nil), payload...)})
+	r.Messages = append(r.Messages,
+		Message{Connection: index / 2, IsResponse: index%2 == 1, Sent: sent,
+			Received: at, Bytes: size, Payload: append([]byte(nil), payload...)})
 }
 
 // Operate records a disk operation. An instantaneous one has From equal to Until.

@@ -78,7 +78,9 @@ func OnCluster(operation acl.Operation) acl.Action {
 // cluster, transactionalID, group and topic report whether the caller has the API's permission on a
 // resource named in the request. Denials are counted and logged.
 
-func (g *Guard) cluster() bool { return g.require(g.permissions.Cluster, acl.Cluster, acl.ClusterName) }
+func (g *Guard) cluster() bool {
+	return g.require(g.permissions.Cluster, acl.Cluster, acl.ClusterName)
+}
 
 func (g *Guard) transactionalID(id string) bool {
 	return g.require(g.permissions.TransactionalID, acl.TransactionalID, id)

@@ -16,7 +16,8 @@ func (g *Guard) initProducerID(q *kmsg.InitProducerIDRequest) kmsg.Response {
 	if q.TransactionalID != nil {
 		return g.handleIfTransactionAllowed(q, *q.TransactionalID)
 	}
-	if !g.Authorizer.AuthorizeSome(&g.subject, g.permissions.Topic, acl.Topic).Allowed && !g.cluster() {
+	if !g.Authorizer.AuthorizeSome(&g.subject, g.permissions.Topic, acl.Topic).Allowed &&
+		!g.cluster() {
 		return txn.Reject(q, kafka.ErrClusterAuthorizationFailed)
 	}
 	return g.handle()

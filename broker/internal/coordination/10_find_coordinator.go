@@ -98,7 +98,8 @@ func (r *Router) leaderOf(q *session.Request, location Location) foundCoordinato
 func (r *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
 	location Location, ok bool) {
 	if location, ok = r.Locate(kind, key); !ok {
-		r.cluster.SendToController(t, authorize.AsNode(q.Caller), kind.Creation(controller.ViewOf(r.Context)))
+		creation := kind.Creation(controller.ViewOf(r.Context))
+		r.cluster.SendToController(t, authorize.AsNode(q.Caller), creation)
 		location, ok = r.Locate(kind, key)
 	}
 	return location, ok

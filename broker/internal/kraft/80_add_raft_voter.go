@@ -52,7 +52,8 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 // addVoterAt adds a voter if it is reachable and supports the cluster's features.
 func (m *Manager) addVoterAt(t *task.Task, node record.VoterNode, at env.Address) (int16, *string) {
 	reported, unreachable := m.dialer.ControllerFeatures(t, at, node.ID)
-	if code, err := controller.ViewOf(m.Context).At(m.metadataLoader.image).CheckNewVoter(node.ID, reported); err != nil {
+	view := controller.ViewOf(m.Context).At(m.metadataLoader.image)
+	if code, err := view.CheckNewVoter(node.ID, reported); err != nil {
 		return int16(code), kmsg.StringPtr(err.Error())
 	}
 	if unreachable != nil {

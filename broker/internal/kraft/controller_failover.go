@@ -57,7 +57,9 @@ func (c *activeController) writeFirstRecords(t *task.Task) bool {
 		func() error { return c.initializeVoters(t) },
 		func() error { return c.bootstrap(t) },
 		func() error { return c.propose(t, controller.BootstrapCluster(c.image)) },
-		func() error { return c.propose(t, controller.ViewOf(c.manager.Context).At(c.image).AdoptFactors()) },
+		func() error {
+			return c.propose(t, controller.ViewOf(c.manager.Context).At(c.image).AdoptFactors())
+		},
 		func() error { return c.proposeBarrier(t) },
 		func() error { return c.propose(t, c.beginGeneration(nil)) },
 	} {

@@ -77,7 +77,8 @@ func (m *Manager) BrokerDisconnected(id kafka.BrokerID) {
 // one at a time, and elects preferred leaders. After a settings change it also updates the ELRs,
 // and holds any unclean elections that the settings now allow.
 func (c *activeController) watchBrokers(t *task.Task) {
-	prefer, settled := controller.ViewOf(c.manager.Context).At(c.image).NextLeaderRebalance(t.Now()), image.Empty()
+	view := controller.ViewOf(c.manager.Context).At(c.image)
+	prefer, settled := view.NextLeaderRebalance(t.Now()), image.Empty()
 	for c.runs() {
 		if c.fenceExpired(t) {
 			continue

@@ -50,8 +50,9 @@ func (m *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			return fmt.Errorf("the active controller rejected the broker registration: %w: %w", code,
 				m.findUnsupportedFeature(t))
 		default:
+			view := controller.ViewOf(m.Context).At(m.metadataLoader.image)
 			return fmt.Errorf("the active controller rejected the broker registration: %w",
-				cmp.Or(controller.ViewOf(m.Context).At(m.metadataLoader.image).TieringRejection(code), error(code)))
+				cmp.Or(view.TieringRejection(code), error(code)))
 		}
 	}
 	return errors.New("the node was stopped while waiting for an active controller")

@@ -84,7 +84,8 @@ func (m *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 // checkMetadata returns an error if this broker cannot serve the loaded metadata.
 func (m *Manager) checkMetadata() error {
 	img := m.metadataLoader.image
-	return cmp.Or(controller.CheckFeatures(img.Features()), controller.ViewOf(m.Context).At(img).CheckTiering())
+	view := controller.ViewOf(m.Context).At(img)
+	return cmp.Or(controller.CheckFeatures(img.Features()), view.CheckTiering())
 }
 
 // startBroker joins the cluster, reconciles the recovered logs, opens the assigned partitions, and

@@ -40,7 +40,8 @@ func (th *throttle) charge(bytes int64, now kafka.Instant, perSecond int64) time
 func (m *Manager) pace(t *task.Task, mv *move, bytes int64) error {
 	for t.Yield(); m.abortReason(mv) == nil; bytes = 0 {
 		var wait time.Duration
-		if rate := controller.ViewOf(m.Context).Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
+		view := controller.ViewOf(m.Context)
+		if rate := view.Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
 			m.shards.On(t, 0, "throttle a move", func(t *task.Task, first *Manager) {
 				wait = first.throttle.charge(bytes, t.Now(), rate)
 			})

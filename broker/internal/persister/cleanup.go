@@ -123,9 +123,10 @@ func (c *cleaner) prune(t *task.Task, coord *coordinators.Coordinator,
 	if err := hosted.AwaitAcknowledged(t, start, t.Now().Plus(c.timeout())); err != nil {
 		return fmt.Errorf("wait for the high watermark: %w", err)
 	}
-	if code := coord.Execute(t, func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
-		return machine.SnapshotAll(m, scan)
-	}); code != kafka.None {
+	if code := coord.Execute(t,
+		func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+			return machine.SnapshotAll(m, scan)
+		}); code != kafka.None {
 		return fmt.Errorf("write snapshots: %w", code)
 	}
 	if err := c.awaitDurable(t, hosted); err != nil {

@@ -12,7 +12,8 @@ import (
 // Authorize reports whether the caller has the permission that an API requires on a resource.
 func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) bool {
 	server := s.server
-	action := acl.Action{Operation: wire.PermissionsOf(key).On(resource), Resource: resource, Name: name}
+	action := acl.Action{Operation: wire.PermissionsOf(key).On(resource), Resource: resource,
+		Name: name}
 	if s.permissions.Granted(s.Caller,
 		server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
 		if server.World.Verifies {

@@ -83,7 +83,8 @@ func TestLeakLosesOnlyItsOwnConnections(t *testing.T) {
 		}
 		all := slices.Concat(others, leaked)
 		open := len(slices.DeleteFunc(slices.Clone(all), wasShed))
-		if open > capacity || open < capacity-capacity/shedDivisor-1 || int(s.shedder.closed) != len(all)-open {
+		if open > capacity || open < capacity-capacity/shedDivisor-1 ||
+			int(s.shedder.closed) != len(all)-open {
 			t.Errorf("%s: %d connections are open, and %d count as shed", bound, open, s.shedder.closed)
 		}
 		if scans > leaks*shedDivisor/capacity {

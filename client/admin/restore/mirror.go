@@ -105,7 +105,8 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		return wrap(err, "read the progress of queues")
 	}
 	if m.corruption != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
-		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, m.corruption)
+		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation,
+			m.corruption)
 		m.corruption = nil
 	}
 	found := p.mirrorOf(kafka.ConsumerOffsetsTopic, generation) != nil

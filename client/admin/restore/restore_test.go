@@ -483,7 +483,8 @@ func TestCorruption(t *testing.T) {
 	store, id := lostCluster(t)
 	manifest := remote.ManifestKey(kafka.TopicPartition{Topic: id})
 	corrupt := func(path string) error { return os.WriteFile(path, []byte("garbage"), 0o600) }
-	for name, corruption := range map[string]func(string) error{"lost": os.Remove, "corrupt": corrupt} {
+	for name, corruption := range map[string]func(string) error{"lost": os.Remove,
+		"corrupt": corrupt} {
 		t.Run(name+" manifest", func(t *testing.T) {
 			s := start(t, copyStore(t, store))
 			suite.NoError(s, corruption(s.path(manifest)))

@@ -77,8 +77,9 @@ func (p *RepairPartition) hasWorkingDisk(t *task.Task, broker kafka.BrokerID) bo
 }
 
 // intactPrefix returns the leading intact batches of a response that are below an offset.
-func (p *RepairPlan) intactPrefix(result kmsg.FetchResponseTopicPartition, offset, end kafka.Offset) (
-	f fetched) {
+func (p *RepairPlan) intactPrefix(
+	result kmsg.FetchResponseTopicPartition, offset, end kafka.Offset,
+) (f fetched) {
 	f.aborted = result.AbortedTransactions
 	for rest := result.RecordBatches; offset < end; offset = f.next {
 		b, more, err := batch.Next(rest)

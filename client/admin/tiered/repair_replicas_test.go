@@ -19,8 +19,8 @@ func TestACopiedSegmentListsEachAbortOnce(t *testing.T) {
 		{ProducerID: 7, FirstOffset: 17}, {ProducerID: 7, FirstOffset: 25},
 		{ProducerID: 8, FirstOffset: 30}}}
 	for i, marker := range []batch.Batch{
-		batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, 1),
-		batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, 7, 0, 1),
+		batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, 7, 0, 1),
+		batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, 7, 0, 1),
 	} {
 		marker.SetBaseOffset(kafka.Offset(12 + 3*i))
 		f.batches = append(f.batches, marker...)

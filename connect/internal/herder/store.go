@@ -173,7 +173,9 @@ type Write struct {
 // prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
 // With forget, it also empties the list of active topics, so that a sink's missing offsets are not
 // taken for expired ones, and a source accepts recreated topics.
-func (s *Store) ChangeOffsets(name string, discard bool, prepare func(Spec) ([]Write, error)) error {
+func (s *Store) ChangeOffsets(
+	name string, discard bool, prepare func(Spec) ([]Write, error),
+) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
 	}

@@ -51,7 +51,8 @@ func (c *Coordinator) deleteOffsets(s *Step, ids []string) (all bool) {
 	seen := map[string]bool{}
 	for ; c.deleting.next < len(ids); c.deleting.next++ {
 		id := ids[c.deleting.next]
-		if !seen[id] && c.mayDelete(id) == kafka.None && !c.offsets.DeleteGroup(id, capacity, s.Decision) {
+		if !seen[id] && c.mayDelete(id) == kafka.None &&
+			!c.offsets.DeleteGroup(id, capacity, s.Decision) {
 			return false
 		}
 		seen[id] = true

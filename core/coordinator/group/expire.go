@@ -85,7 +85,9 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 
 // cleanUp deletes a group's expired offsets, and then the group itself if it is idle and has no
 // offsets left. It returns the number of offsets scanned.
-func (c *Coordinator) cleanUp(s *Step, capacity *coordinator.Capacity, id string, g Group) (seen int) {
+func (c *Coordinator) cleanUp(
+	s *Step, capacity *coordinator.Capacity, id string, g Group,
+) (seen int) {
 	seen, found := c.removeOrphans(s, capacity, id)
 	if found {
 		return seen // the next pass expires the other offsets

@@ -23,7 +23,9 @@ type ChunkWriter struct {
 
 // ReplaceChunked is env.ReplaceFile for the contents that fill writes. If fill fails, the old file
 // stays.
-func ReplaceChunked(t *task.Task, disk env.Disk, name, temporary string, fill func(*ChunkWriter) error) error {
+func ReplaceChunked(
+	t *task.Task, disk env.Disk, name, temporary string, fill func(*ChunkWriter) error,
+) error {
 	if err := disk.Remove(temporary); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}

@@ -123,7 +123,8 @@ func (v *view) receivedHigherEpoch(d *Description) *Request {
 		if a.Call >= d.Call {
 			return nil
 		}
-		if a.Consumer && a.confirmed() && a.Kind != Leaves && a.Return < d.Call && a.ResponseEpoch > d.Epoch {
+		if a.Consumer && a.confirmed() && a.Kind != Leaves && a.Return < d.Call &&
+			a.ResponseEpoch > d.Epoch {
 			return a
 		}
 	}

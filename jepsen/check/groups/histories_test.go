@@ -213,9 +213,9 @@ func (l *line) description() Description {
 // The parser must not silently drop a script's fields.
 func TestScriptsAreRead(t *testing.T) {
 	h := parseHistory(t, "beats m1 at=3..4 id=7 asked=2 told=2 consumer= ms=10..20 session=500")
-	want := Request{Operation: check.Operation{ID: 7, Call: 3, Return: 4, Outcome: check.OK}, Kind: Beats,
-		Group: "g", Member: "m1", Consumer: true, RequestEpoch: 2, ResponseEpoch: 2, Sent: 10 * time.Millisecond,
-		Received: 20 * time.Millisecond, Session: 500 * time.Millisecond}
+	want := Request{Operation: check.Operation{ID: 7, Call: 3, Return: 4, Outcome: check.OK},
+		Kind: Beats, Group: "g", Member: "m1", Consumer: true, RequestEpoch: 2, ResponseEpoch: 2,
+		Sent: 10 * time.Millisecond, Received: 20 * time.Millisecond, Session: 500 * time.Millisecond}
 	if diff := cmp.Diff(fmt.Sprint(want), fmt.Sprint(h.Requests[0])); diff != "" {
 		t.Error(diff)
 	}

@@ -335,9 +335,10 @@ func (m *model) ownedBy(c *modelClient) []kafka.Partition {
 func (m *model) request(c *modelClient, kind Kind, process func(a *Request),
 	respond func(a *Request)) *modelFlight {
 	index := len(m.h.Requests)
-	m.h.Requests = append(m.h.Requests, Request{Operation: m.operation(c.process), Kind: kind, Group: "g",
-		Member: c.id, Instance: c.instance, Consumer: m.consumer, RequestEpoch: c.epoch,
-		Session: modelSession, Rebalance: modelRebalance})
+	m.h.Requests = append(m.h.Requests,
+		Request{Operation: m.operation(c.process), Kind: kind, Group: "g",
+			Member: c.id, Instance: c.instance, Consumer: m.consumer, RequestEpoch: c.epoch,
+			Session: modelSession, Rebalance: modelRebalance})
 	m.h.Requests[index].Sent = time.Duration(m.now)
 	if kind == Joins {
 		m.h.Requests[index].Subscribed = []kafka.TopicID{{modelTopic}}

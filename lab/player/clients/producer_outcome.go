@@ -99,7 +99,8 @@ func (p *producer) retryOrFail(b *pendingBatch, err error) {
 	}
 	b.readyAt = p.Now().Plus(p.BackoffAfter(b.attempts))
 	if b.readyAt < b.expiresAt {
-		p.narrateOnce(q, fmt.Sprint(b.broker, err), "will retry %s: the attempt at broker-%d ended with %v",
+		p.narrateOnce(q, fmt.Sprint(b.broker, err),
+			"will retry %s: the attempt at broker-%d ended with %v",
 			describeRecords(b.records), b.broker, err)
 	}
 	q.remove(b)

@@ -136,7 +136,8 @@ func (p *producer) connect(t *task.Task, broker int32, waiting []*pendingBatch) 
 	for _, b := range waiting {
 		b.lastError = err
 	}
-	p.narrateOnce(waiting[0].queue, fmt.Sprint("connect ", broker), "cannot connect to broker-%d", broker)
+	p.narrateOnce(waiting[0].queue, fmt.Sprint("connect ", broker), "cannot connect to broker-%d",
+		broker)
 	p.Refresh()
 	l.failures++
 	t.Sleep(p.BackoffAfter(l.failures))

@@ -147,7 +147,8 @@ func TestCleanupOfDivergedRecords(t *testing.T) {
 			"topic t retention.ms=30s unclean.leader.election.enable=true", "producer p", "kill 2",
 			"wait isr t == 1", "produce p t a", "isolate 1", "restart 2", "wait leader t == 2",
 			"producer q bootstrap=broker-2", "produce q t b", cleanup, "wait 40s")
-		s.narrated("broker-1 has cleaned up 1 record (a) that the leader of t-0 lacks; it was acknowledged")
+		s.narrated(
+			"broker-1 has cleaned up 1 record (a) that the leader of t-0 lacks; it was acknowledged")
 		s.do("heal", "wait healthy", "wait lost p == 1", "wait lost q == 0")
 	}
 }
@@ -270,7 +271,8 @@ func TestTransactions(t *testing.T) {
 	s.equal(statuses(), []string{"committed", "commit", "open", "Ongoing"})
 	s.do("wait 3s")
 	s.equal(statuses(), []string{"committed", "commit", "aborted", "abort", "CompleteAbort"})
-	s.narrated("decides to commit the transaction of x", "abort the transaction of x, which has timed out")
+	s.narrated("decides to commit the transaction of x",
+		"abort the transaction of x, which has timed out")
 }
 
 func TestCorruptCopyIsNoSurvivor(t *testing.T) {

@@ -40,7 +40,9 @@ func (j *Injector) links() (all []link) {
 // UpdateLinks makes the network agree with the effects. Call it after adding a machine.
 func (j *Injector) UpdateLinks() {
 	for _, l := range j.links() {
-		isBlocked := slices.ContainsFunc(j.effects, func(e *effect) bool { return e.partitions != nil && e.partitions(l) })
+		isBlocked := slices.ContainsFunc(j.effects, func(e *effect) bool {
+			return e.partitions != nil && e.partitions(l)
+		})
 		switch {
 		case isBlocked && !j.blocked[l]:
 			j.stage.World.PartitionOneWay(l.from.Node, l.to.Node)

@@ -61,7 +61,7 @@ func (c *Checker) Boot(machine *sim.Node, w *env.World, config broker.Config) *b
 	}
 	n := c.nodes[machine]
 	if n == nil {
-		n = &node{Node: machine, checker: c, promises: newPromises()}
+		n = &node{Node: machine, checker: c, guarantees: newGuarantees()}
 		c.nodes[machine] = n
 	}
 	return n.boot(w, config)

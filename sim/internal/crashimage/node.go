@@ -18,7 +18,7 @@ import (
 type node struct {
 	*sim.Node
 	checker *Checker
-	*promises
+	*guarantees
 
 	// These describe the current process. An image starts with the same settings and directories.
 	config    broker.Config
@@ -69,7 +69,7 @@ func (n *node) beginProcess(w *env.World, c broker.Config) {
 	losesDisk := n.disksChanged() || len(c.Lost) > 0
 	n.lostDisk = n.lostDisk || losesDisk
 	if losesDisk || n.tampering() != n.tampered {
-		n.promises = newPromises()
+		n.guarantees = newGuarantees()
 	}
 	n.endProcess(n.Disk().PowerLosses() > n.powerLosses)
 	n.tampered = n.tampering()

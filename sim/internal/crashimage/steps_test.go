@@ -108,7 +108,7 @@ func (f *fixture) transact(producer kafka.ProducerID, end batch.ControlType) {
 	now := f.driver.Wall()
 	data := batch.NewBuilder().Transactional().Producer(producer, 0, 0)
 	data.Append(now, nil, []byte("value"))
-	marker := batch.BuildTransactionMarker(end, batch.TransactionMarker{}, producer, 0, now)
+	marker := batch.BuildMarker(end, batch.TransactionMarker{}, producer, 0, now)
 	for _, b := range []batch.Batch{data.Build(), marker} {
 		appended := false
 		f.nodes[0].Spawn(0, "transact", func(*task.Task, *env.World) {

@@ -36,7 +36,7 @@ func transactional(offset kafka.Offset) batch.Batch {
 }
 
 func marker(offset kafka.Offset, kind batch.ControlType) batch.Batch {
-	b := batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, 7, 2, 1)
+	b := batch.BuildMarker(kind, batch.TransactionMarker{}, 7, 2, 1)
 	b.SetBaseOffset(offset)
 	return b
 }

@@ -269,7 +269,9 @@ type acceptor struct {
 	accepted func(env.Conn) env.Conn
 }
 
-func (a acceptor) Listen(at env.Address, o env.Options, handler env.ConnHandler) (env.Listener, error) {
+func (a acceptor) Listen(
+	at env.Address, o env.Options, handler env.ConnHandler,
+) (env.Listener, error) {
 	return a.Network.Listen(at, o, acceptingHandler{handler, a.accepted})
 }
 

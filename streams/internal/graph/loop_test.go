@@ -159,8 +159,9 @@ func TestLoops(t *testing.T) {
 				Rows map[string][]*row
 			}](from(t, "events")))
 		}},
-		{name: "JSON changes types", rejection: "WithCodecs on the output of the MapValues at loop_test.go",
-			define: func(t *streams.Topology) { joinCount(parseAs[map[string]any](from(t, "events"))) }},
+		{name: "JSON changes types",
+			rejection: "WithCodecs on the output of the MapValues at loop_test.go",
+			define:    func(t *streams.Topology) { joinCount(parseAs[map[string]any](from(t, "events"))) }},
 		{name: "no codec", rejection: "before the JoinTable at loop_test.go",
 			define: func(t *streams.Topology) { joinCount(parseAs[private](from(t, "events"))) }},
 		{name: "no codec, in arrival order", define: func(t *streams.Topology) {
@@ -182,7 +183,8 @@ func TestLoops(t *testing.T) {
 				t.Errorf("split topics (-want +got):\n%s\n%v", diff, g)
 			}
 			err := g.CheckLoops(&manifest.Topology{})
-			if (err != nil) != (c.rejection != "") || err != nil && !strings.Contains(err.Error(), c.rejection) {
+			if (err != nil) != (c.rejection != "") ||
+				err != nil && !strings.Contains(err.Error(), c.rejection) {
 				t.Errorf("CheckLoops = %v, want %q", err, c.rejection)
 			}
 		})

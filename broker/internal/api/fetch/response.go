@@ -96,7 +96,9 @@ func (f *fetch) send(t *task.Task) {
 	}
 	if t != nil && h.isHuge(len(f.entries)) {
 		var frame []byte
-		h.World.OnWorker(t, func() { frame = f.encode(make([]byte, 0, len(f.entries)*encodedEntryBytes)) })
+		h.World.OnWorker(t, func() {
+			frame = f.encode(make([]byte, 0, len(f.entries)*encodedEntryBytes))
+		})
 		h.sessions.Scratch = frame
 	} else {
 		h.sessions.Scratch = f.encode(h.sessions.Scratch[:0])

@@ -56,9 +56,10 @@ func (h *Handler) endDeletion(names []string) {
 func deleteOffsetsOf(t *task.Task, c *coordinators.Coordinator, topics []string) {
 	for c.AwaitLoaded(t) {
 		deleted := group.Deletion{Topics: topics}
-		code := c.Execute(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
-			return machine.(*group.Coordinator).TopicsDeleted(m, &deleted)
-		})
+		code := c.Execute(t,
+			func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+				return machine.(*group.Coordinator).TopicsDeleted(m, &deleted)
+			})
 		if c.Rejection() != kafka.None {
 			continue // the coordinator is reloading
 		}

@@ -97,7 +97,8 @@ func (h *Handler) allocateProducerIDs(t *task.Task) (producerIDs, kafka.ErrorCod
 	if self := h.Image.Broker(h.Node.NodeID); self != nil {
 		q.BrokerEpoch = int64(self.Epoch)
 	}
-	response, ok := h.cluster.SendToController(t, authorize.Self(), q).(*kmsg.AllocateProducerIDsResponse)
+	reply := h.cluster.SendToController(t, authorize.Self(), q)
+	response, ok := reply.(*kmsg.AllocateProducerIDsResponse)
 	if !ok {
 		return producerIDs{}, kafka.ErrCoordinatorNotAvailable // the node is stopping
 	}

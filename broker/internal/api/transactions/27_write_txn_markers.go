@@ -186,7 +186,7 @@ func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
 		if !w.hosted.Leads() {
 			return kafka.ErrNotLeaderOrFollower
 		}
-		b := batch.BuildTransactionMarker(kind,
+		b := batch.BuildMarker(kind,
 			batch.TransactionMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
 			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), h.World.Clock.Wall())
 		bumped := m.TransactionVersion >= epochBumpVersion

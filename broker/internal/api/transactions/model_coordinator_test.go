@@ -146,7 +146,8 @@ func resultOf(response kmsg.Response) result {
 func (w *world) checkStates() {
 	q := &kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{nameOf(0), nameOf(1)}}
 	d, _ := w.machine.Handle(w.moment(), []coordinator.Request{{Body: q}})
-	for i, got := range d.Responses[0].Response.(*kmsg.DescribeTransactionsResponse).TransactionStates {
+	described := d.Responses[0].Response.(*kmsg.DescribeTransactionsResponse)
+	for i, got := range described.TransactionStates {
 		id := &w.ids[i]
 		w.equal("the state", got.State, id.state())
 		if !id.exists {

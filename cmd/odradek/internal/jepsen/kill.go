@@ -103,7 +103,8 @@ func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
 	overrides = new([]string)
 	flags.IntVar(&o.Rounds, "rounds", 50, "kill the broker `N` times")
 	flags.IntVar(&o.Nodes, "nodes", 1, "run a cluster of `N` brokers")
-	flags.BoolVar(&o.NetworkPartitions, "cuts", false, "also inject network partitions between the nodes")
+	flags.BoolVar(&o.NetworkPartitions, "cuts", false,
+		"also inject network partitions between the nodes")
 	flags.StringVar(&o.Binary, "binary", "",
 		"test the program or Apache Kafka distribution at this `PATH` (default: this program)")
 	flags.StringVar(&o.history, "history", "", "write the history to this `FILE`, for jepsen check")

@@ -37,7 +37,9 @@ func (s nodeServers) Secret() string { return s.registry.Secret() }
 
 // BeforeNode also starts the registry, whose probes must respond while the node waits for its
 // cluster.
-func (s nodeServers) BeforeNode(node config.Node, layers config.Layers, log *logging.Handler) error {
+func (s nodeServers) BeforeNode(
+	node config.Node, layers config.Layers, log *logging.Handler,
+) error {
 	if err := s.web.CheckNode(node, layers); err != nil {
 		return err
 	}

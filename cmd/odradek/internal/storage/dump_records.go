@@ -150,7 +150,7 @@ func decodeControl(r batch.Record) string {
 	}
 	if kind == batch.Abort || kind == batch.Commit {
 		name := map[batch.ControlType]string{batch.Abort: "abort", batch.Commit: "commit"}[kind]
-		marker, err := batch.ReadTransactionMarker(r)
+		marker, err := batch.ReadMarker(r)
 		if err != nil {
 			return name + ": " + err.Error()
 		}

@@ -14,7 +14,8 @@ import (
 //   - A resolution or downgrade that was too large is tried again.
 //   - The new epoch that waits for an unresolved regular expression may come earlier.
 func (g *Group) VerifyReload(c *Call, loaded *Group) {
-	coordinator.AssertSameResponse("ConsumerGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
+	coordinator.AssertSameResponse("ConsumerGroupDescribe", g.probeDescribe(c),
+		loaded.probeDescribe(c))
 	coordinator.AssertSame("the subscribed topics", g.counts.names.Len(), loaded.counts.names.Len())
 	for name := range g.counts.names.Entries() {
 		assert.That(loaded.Subscribed(name), "a reload preserves the subscribed topics")
@@ -24,7 +25,8 @@ func (g *Group) VerifyReload(c *Call, loaded *Group) {
 		other, _ := loaded.members.Get(id)
 		assert.That(m.sameMetadata(other), "a reload preserves a member's metadata")
 		assert.That(m.sameCurrent(other), "a reload preserves the epochs that validate commits")
-		coordinator.AssertSame("a revocation deadline", g.limitsRevocation(m), loaded.limitsRevocation(other))
+		coordinator.AssertSame("a revocation deadline", g.limitsRevocation(m),
+			loaded.limitsRevocation(other))
 		if probes < coordinator.ProbesMax {
 			g.verifyHeartbeat(c, m, loaded)
 			probes++

@@ -70,8 +70,8 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 // tombstone also discards pending offsets, so an old offset stays if such a new one is pending.
 // OffsetFetch hides it until a commit replaces it or CleanUp deletes it. For an offset without a
 // topic ID, see DeletionWaits.
-func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, capacity *coordinator.Capacity,
-	d *coordinator.Decision) {
+func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID,
+	capacity *coordinator.Capacity, d *coordinator.Decision) {
 	stays := func(key Key) bool { return s.open.hasTopicID(groupKey{group, key}, currentID) }
 	for key, value := range s.topic(group, topic) {
 		if !currentID.IsZero() && value.TopicID == currentID {

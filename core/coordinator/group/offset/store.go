@@ -136,7 +136,9 @@ func (s *Store) WriteTombstone(group string, key Key, d *coordinator.Decision) {
 
 // DeleteGroup writes tombstones for a group's offsets until the batch is full. It reports whether
 // it covered all of them.
-func (s *Store) DeleteGroup(group string, capacity *coordinator.Capacity, d *coordinator.Decision) (all bool) {
+func (s *Store) DeleteGroup(
+	group string, capacity *coordinator.Capacity, d *coordinator.Decision,
+) (all bool) {
 	for key := range s.Of(group) {
 		if capacity.Full() {
 			return false

@@ -30,7 +30,8 @@ func (s *Store) VerifyReload(topics Topics, loaded *Store) {
 		if !slices.Equal(want, got) {
 			coordinator.AssertSame("a group's offsets", want, got)
 		}
-		coordinator.AssertSameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
+		coordinator.AssertSameResponse("OffsetFetch", live.probe(topics, group),
+			loaded.probe(topics, group))
 	}
 }
 

@@ -16,7 +16,9 @@ const assignorName = "simple"
 // assignSimple returns a target for each member. Every topic in assignable must have a subscriber.
 // If all members have the same subscription, all partitions are balanced together. Otherwise each
 // topic is balanced separately.
-func assignSimple(members []assign.Member, assignable assign.Set, pace coordinator.Pace) []assign.Set {
+func assignSimple(
+	members []assign.Member, assignable assign.Set, pace coordinator.Pace,
+) []assign.Set {
 	pools := [][]kafka.TopicPartition{flatten(assignable)}
 	differs := func(m assign.Member) bool {
 		a, b := m.Topics, members[0].Topics

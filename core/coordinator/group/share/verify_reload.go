@@ -18,7 +18,8 @@ func (g *Group) VerifyReload(c *Call, loaded *Group) {
 	coordinator.AssertSameResponse("ShareGroupDescribe", g.probeDescribe(c), loaded.probeDescribe(c))
 	coordinator.AssertSame("the initialized partitions", g.InitializedTopics(c.Topics),
 		loaded.InitializedTopics(c.Topics))
-	coordinator.AssertSame("whether a group has share state", g.HasState(c.Topics), loaded.HasState(c.Topics))
+	coordinator.AssertSame("whether a group has share state", g.HasState(c.Topics),
+		loaded.HasState(c.Topics))
 	if want, got := g.Work(c.Topics), loaded.Work(c.Topics); !want.Empty() || !got.Empty() {
 		coordinator.AssertSame("the work for the share coordinator", want, got)
 	}

@@ -110,7 +110,8 @@ func (m *model) beat(c *client) {
 func (m *model) assignments() map[string]topology.Assignment {
 	all := map[string]topology.Assignment{}
 	for _, member := range m.describe().Members {
-		all[member.MemberID] = topology.Assignment{Active: topology.TasksFromWire(member.Assignment.ActiveTasks),
+		active := topology.TasksFromWire(member.Assignment.ActiveTasks)
+		all[member.MemberID] = topology.Assignment{Active: active,
 			Standby: topology.TasksFromWire(member.Assignment.StandbyTasks)}
 	}
 	return all

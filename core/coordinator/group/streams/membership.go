@@ -39,7 +39,9 @@ func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 // checkEpoch accepts the member's current epoch. It also accepts the previous epoch, since a
 // response may have been lost, provided that the member reports only tasks that are still assigned
 // to it.
-func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *topology.Assignment) *Rejection {
+func (s *step) checkEpoch(
+	m *member, epoch kafka.MemberEpoch, owned *topology.Assignment,
+) *Rejection {
 	relation := "smaller"
 	switch {
 	case m.state < stable || m.state > unreleased || !m.hasMetadata || s.g.topology == nil:

@@ -46,7 +46,8 @@ func (g *Group) ownedSince(m *member, epoch kafka.MemberEpoch, topic string, par
 	if len(readers) == 0 {
 		return false
 	}
-	since, owned := m.since[topology.TaskID{Subtopology: readers[len(readers)-1], Partition: partition}]
+	reader := topology.TaskID{Subtopology: readers[len(readers)-1], Partition: partition}
+	since, owned := m.since[reader]
 	return owned && since <= epoch
 }
 

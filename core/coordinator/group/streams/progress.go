@@ -34,7 +34,9 @@ func sortedOffsets(reported []kmsg.TaskOffset) []kmsg.TaskOffset {
 	for i := range list {
 		list[i].UnknownTags = kmsg.Tags{}
 	}
-	order.SortStable(list, func(a, b kmsg.TaskOffset) int { return topology.TaskOf(a).Compare(topology.TaskOf(b)) })
+	order.SortStable(list, func(a, b kmsg.TaskOffset) int {
+		return topology.TaskOf(a).Compare(topology.TaskOf(b))
+	})
 	return list
 }
 

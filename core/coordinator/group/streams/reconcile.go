@@ -40,7 +40,8 @@ func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
 // mayOwn reports whether a member may still run one of the lost tasks. Either role counts, because
 // the member may have missed a change of role, but it is allowed to run the given standbys.
 func mayOwn(owned *topology.Assignment, lost topology.Assignment, standbys topology.TaskSet) bool {
-	return slices.ContainsFunc(slices.Concat(lost.Active, lost.Standby), func(id topology.TaskID) bool {
+	tasks := slices.Concat(lost.Active, lost.Standby)
+	return slices.ContainsFunc(tasks, func(id topology.TaskID) bool {
 		return owned == nil || owned.Active.Has(id) || owned.Standby.Has(id) && !standbys.Has(id)
 	})
 }
@@ -59,7 +60,9 @@ func (s *step) available(m *member, wanted topology.Assignment) topology.Assignm
 		return !s.layout.Has(id) || copies > 0
 	}
 	return topology.Assignment{
-		Active:  wanted.Active.Without(func(id topology.TaskID) bool { return blocked(id) || o.active[id] > 0 }),
+		Active: wanted.Active.Without(func(id topology.TaskID) bool {
+			return blocked(id) || o.active[id] > 0
+		}),
 		Standby: wanted.Standby.Without(blocked),
 	}
 }

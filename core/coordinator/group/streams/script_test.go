@@ -187,7 +187,8 @@ func applyOptions(q *heartbeat, c *script.Command) {
 				Partition: int32(c.ParseInt(partition)), Offset: int64(c.ParseInt(offset))})
 		case "owns":
 			id, partition, _ := strings.Cut(value, "_")
-			q.ActiveTasks = topology.TaskSet{{Subtopology: id, Partition: int32(c.ParseInt(partition))}}.Wire()
+			q.ActiveTasks = topology.TaskSet{{Subtopology: id,
+				Partition: int32(c.ParseInt(partition))}}.Wire()
 		default:
 			c.Fatalf("unknown option %s", name)
 		}

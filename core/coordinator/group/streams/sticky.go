@@ -72,7 +72,8 @@ func assignSticky(spec *stickySpec) []topology.Assignment {
 			a.wasStandby[id] = append(a.wasStandby[id], a.members[i])
 		}
 		for _, o := range m.Offsets {
-			a.reported[topology.TaskOf(o)] = append(a.reported[topology.TaskOf(o)], stateReport{a.members[i], o.Offset})
+			id := topology.TaskOf(o)
+			a.reported[id] = append(a.reported[id], stateReport{a.members[i], o.Offset})
 		}
 	}
 	a.assignActive()
@@ -80,7 +81,8 @@ func assignSticky(spec *stickySpec) []topology.Assignment {
 	result := make([]topology.Assignment, len(a.members))
 	for i, m := range a.members {
 		a.Pace.Work(m.load())
-		result[i] = topology.Assignment{Active: topology.NewTaskSet(m.active), Standby: topology.NewTaskSet(m.standby)}
+		result[i] = topology.Assignment{Active: topology.NewTaskSet(m.active),
+			Standby: topology.NewTaskSet(m.standby)}
 	}
 	return result
 }
@@ -88,12 +90,20 @@ func assignSticky(spec *stickySpec) []topology.Assignment {
 func (a *assignor) assignActive() {
 	a.setQuota(len(a.Tasks))
 	left := interleave(a.Tasks)
-	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.wasActive[id]) })
-	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.wasStandby[id]) })
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool {
+		return a.offer(id, a.wasActive[id])
+	})
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool {
+		return a.offer(id, a.wasStandby[id])
+	})
 	left = slices.DeleteFunc(left, a.offerToReporter)
 	// Assign the tasks with the fewest former processes first.
-	order.SortStable(left, func(x, y topology.TaskID) int { return len(a.Former[x]) - len(a.Former[y]) })
-	left = slices.DeleteFunc(left, func(id topology.TaskID) bool { return a.offer(id, a.returned(id)) })
+	order.SortStable(left, func(x, y topology.TaskID) int {
+		return len(a.Former[x]) - len(a.Former[y])
+	})
+	left = slices.DeleteFunc(left, func(id topology.TaskID) bool {
+		return a.offer(id, a.returned(id))
+	})
 
 	queue := a.processQueue()
 	for _, id := range topology.NewTaskSet(left) {

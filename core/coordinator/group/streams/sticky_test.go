@@ -48,7 +48,9 @@ func TestAssignSticky(t *testing.T) {
 }
 
 func checkPlacement(t *rapid.T, spec *stickySpec) {
-	active, processes, holders := map[topology.TaskID]int{}, map[string]bool{}, map[topology.TaskID][]string{}
+	active := map[topology.TaskID]int{}
+	processes := map[string]bool{}
+	holders := map[topology.TaskID][]string{}
 	for _, m := range spec.Members {
 		processes[m.Process] = true
 		if extra := len(m.Previous.Active) - len(spec.Tasks)/len(spec.Members); extra < 0 || extra > 1 {

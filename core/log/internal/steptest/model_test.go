@@ -44,9 +44,9 @@ func (r *record) build() batch.Batch {
 	var b batch.Batch
 	switch r.kind {
 	case abort:
-		b = batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, r.producer, 0, timestamp)
+		b = batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, r.producer, 0, timestamp)
 	case commit:
-		b = batch.BuildTransactionMarker(batch.Commit, batch.TransactionMarker{}, r.producer, 0, timestamp)
+		b = batch.BuildMarker(batch.Commit, batch.TransactionMarker{}, r.producer, 0, timestamp)
 	default:
 		builder := batch.NewBuilder()
 		if r.kind != plain {

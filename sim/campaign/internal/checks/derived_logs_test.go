@@ -93,7 +93,7 @@ func appendAborted(t *testing.T, tt *task.Task, l *log.Log, now kafka.Timestamp)
 	const producer = 1000
 	records := batch.NewBuilder().Transactional().Producer(producer, 0, 0)
 	records.Append(now, nil, []byte("aborted"))
-	marker := batch.BuildTransactionMarker(batch.Abort, batch.TransactionMarker{}, producer, 0, now)
+	marker := batch.BuildMarker(batch.Abort, batch.TransactionMarker{}, producer, 0, now)
 	for _, b := range []batch.Batch{records.Build(), marker} {
 		b.SetLeaderEpoch(0)
 		b.SetBaseOffset(l.LogEndOffset())

@@ -210,7 +210,8 @@ func findMarkers(s *survey, t transactionalID) {
 		}
 	}
 	timer := 2 * n.fetchWait()
-	const silences = disturbance.NetworkPartition | disturbance.HalfOpen | disturbance.Delay | disturbance.Paused
+	const silences = disturbance.NetworkPartition | disturbance.HalfOpen | disturbance.Delay |
+		disturbance.Paused
 	for _, other := range s.nodes {
 		link := disturbance.Link(n.Index(), other.Index())
 		since := s.now.Plus(-markerTimeout)

@@ -284,7 +284,8 @@ func (s *survey) majorityAround(n *surveyedNode) time.Duration {
 // isPartitioned reports whether the link between two nodes has been cut since the previous survey.
 func (s *survey) isPartitioned(a, b *surveyedNode) bool {
 	from := s.previous.now
-	partitions := s.ledger.During(from, s.now, disturbance.NetworkPartition, disturbance.Link(a.Index(), b.Index()))
+	partitions := s.ledger.During(from, s.now, disturbance.NetworkPartition,
+		disturbance.Link(a.Index(), b.Index()))
 	return slices.ContainsFunc(partitions,
 		func(e disturbance.Entry) bool { return e.From == from && e.To == s.now })
 }

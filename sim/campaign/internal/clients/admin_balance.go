@@ -71,7 +71,9 @@ func (a *admin) checkAssignment(cluster *placement.Cluster, m placement.Move, re
 	slices.Sort(to)
 	to = slices.Compact(to)
 	for _, id := range to {
-		isOpen := slices.ContainsFunc(cluster.Brokers, func(b placement.Broker) bool { return b.ID == id })
+		isOpen := slices.ContainsFunc(cluster.Brokers, func(b placement.Broker) bool {
+			return b.ID == id
+		})
 		if !isOpen && want <= len(cluster.Brokers) {
 			a.Fail("the plan assigns %s-%d to broker %d, which is being drained", p.Topic, p.Number, id)
 		}

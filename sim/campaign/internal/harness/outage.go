@@ -53,7 +53,8 @@ func (r *Run) RunOutage(settle func(timeout time.Duration)) {
 		r.WithFaults(func() { r.Isolate(absent) }, fault.NetworkPartition)
 		defer r.Reconnect(absent)
 	case 1:
-		r.WithFaults(func() { r.World.PartitionLink(nodes[0].Node.Node, nodes[1].Node.Node) }, fault.LinkPartition)
+		r.WithFaults(func() { r.World.PartitionLink(nodes[0].Node.Node, nodes[1].Node.Node) },
+			fault.LinkPartition)
 	case 2:
 		r.keepDown(absent, absent.Kill, fault.NodeKill)
 		defer absent.ComeBack()

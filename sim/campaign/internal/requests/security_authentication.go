@@ -176,7 +176,8 @@ const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":90
 
 func (c *authClient) sendBadToken(t *task.Task, op *chance.Stream) {
 	if op.OneIn(4) {
-		c.mustReject(t, bearerCredentials("forger", goodClaims), false, "a token signed with the wrong key")
+		c.mustReject(t, bearerCredentials("forger", goodClaims), false,
+			"a token signed with the wrong key")
 		return
 	}
 	edits := [][2]string{{"9000000000", "2"}, {"exp", "x"}, {"issuer", "x"}, {"brokers", "x"}}
@@ -244,7 +245,8 @@ func (c *authClient) logIn(t *task.Task, as config.Login, byToken bool) (*client
 
 // connect opens a connection that lasts for the operation, or returns nil.
 func (c *authClient) connect(t *task.Task) *client.Conn {
-	conn, err := client.Dial(t, c.Options(), c.node.SecureAddress(), t.Now().Plus(client.RequestTimeout))
+	conn, err := client.Dial(t, c.Options(), c.node.SecureAddress(),
+		t.Now().Plus(client.RequestTimeout))
 	if err == nil {
 		c.conns = append(c.conns, conn)
 	}

@@ -71,7 +71,8 @@ func (g *tieredTopic) electAfterKill(a, b *harness.Node) {
 // marker fetches the transaction marker at an offset, which must be stable.
 func (g *tieredTopic) marker(at kafka.Offset) (found bool, kind batch.ControlType) {
 	g.Do("the marker is read", func(t *task.Task) {
-		for until := t.Now().Plus(corruptionTimeout); !found && t.Now() < until; t.Sleep(client.RetryPause) {
+		until := t.Now().Plus(corruptionTimeout)
+		for ; !found && t.Now() < until; t.Sleep(client.RetryPause) {
 			if part := g.fetch(t, at); part != nil && kafka.Offset(part.LastStableOffset) > at {
 				if b, _, err := batch.Next(part.RecordBatches); err == nil && b.IsControl() {
 					_, kind, found = batch.ReadEnd(b)

@@ -230,7 +230,8 @@ func (w *logWriter) endTransaction(p *kafkaProducer) {
 	if t.commits {
 		kind = batch.Commit
 	}
-	b.marker = batch.BuildTransactionMarker(kind, batch.TransactionMarker{CoordinatorEpoch: 1}, p.id, p.epoch, w.at)
+	b.marker = batch.BuildMarker(kind, batch.TransactionMarker{CoordinatorEpoch: 1}, p.id, p.epoch,
+		w.at)
 	l.end++
 	t.state, p.current = hasEnded, nil
 	if !t.commits {

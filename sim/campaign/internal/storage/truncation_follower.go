@@ -129,7 +129,7 @@ func (f *Follower) next(now kafka.Timestamp) batch.Batch {
 	var b batch.Batch
 	if at := slices.Index(f.open, id); at >= 0 && f.draw.OneIn(3) {
 		kind := []batch.ControlType{batch.Abort, batch.Commit}[f.draw.Below(2)]
-		b = batch.BuildTransactionMarker(kind, batch.TransactionMarker{}, id, 0, now)
+		b = batch.BuildMarker(kind, batch.TransactionMarker{}, id, 0, now)
 		f.open = slices.Delete(f.open, at, at+1)
 	} else {
 		builder := batch.NewBuilder().Producer(id, 0, 0).Transactional()

@@ -30,7 +30,8 @@ func (r *run) justify(err error) (cause string, remedy func()) {
 	if contains("Nullable") && contains("DropDeletes") && a.hasKeylessDelete {
 		return keylessDelete, func() { r.code.dropsDeletes = true }
 	}
-	if contains("Repartition") && contains("reset") && slices.ContainsFunc(a.joined, r.placeDifferently) {
+	if contains("Repartition") && contains("reset") &&
+		slices.ContainsFunc(a.joined, r.placeDifferently) {
 		return misplacedKeys, r.repartitionAndReset
 	}
 	for _, in := range r.inputs {

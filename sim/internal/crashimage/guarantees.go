@@ -11,8 +11,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// promises is what a node must have after a crash. It outlives the node's processes.
-type promises struct {
+// guarantees is what a node must have after a crash. It outlives the node's processes.
+type guarantees struct {
 	// logs are in the order of their creation. byLog has those that the current process has opened.
 	logs  []*logGuarantee
 	byID  map[kafka.TopicPartition]*logGuarantee
@@ -30,14 +30,15 @@ type vote struct {
 	loss raft.Loss
 }
 
-func newPromises() *promises {
-	return &promises{byID: map[kafka.TopicPartition]*logGuarantee{}, byLog: map[*log.Log]*logGuarantee{},
-		vote: vote{State: raft.StateOfNew()}, metadata: image.Empty(),
+func newGuarantees() *guarantees {
+	return &guarantees{byID: map[kafka.TopicPartition]*logGuarantee{},
+		byLog: map[*log.Log]*logGuarantee{},
+		vote:  vote{State: raft.StateOfNew()}, metadata: image.Empty(),
 		history: map[kafka.Offset]*image.Image{}}
 }
 
 // endProcess notes that the node's process has exited.
-func (all *promises) endProcess(powerLost bool) {
+func (all *guarantees) endProcess(powerLost bool) {
 	clear(all.byLog)
 	for _, p := range all.logs {
 		p.end = p.requiredEnd(powerLost)
