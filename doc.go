@@ -33,7 +33,26 @@
 //
 // # Other packages
 //
-// The other importable packages implement the broker, the simulator and their tests. Their APIs
-// stay compatible between releases, but are not designed for other programs.
-// docs/internals/architecture.md describes them.
+// Only the packages above stay compatible between releases. The others can change at any time.
+//
+// # Folders
+//
+// A folder imports only those above it, and its doc.go maps its packages.
+//
+//	core        what the broker's parts share: Kafka's types, the event loop, the log, coordinators
+//	controller  the cluster's metadata: decisions such as leader elections, and their quorum
+//	replica     the partitions' data: hosting, replication, truncation and tiering
+//	broker      assembles a shard, and serves the APIs
+//	netio       the real network
+//	diskio      the real disk
+//	client      what Kafka clients share, and the administrative operations
+//	node        a broker on the real network and disk
+//	schema      schema formats and the registry
+//	streams     stream processing
+//	connect     connectors
+//	jepsen      checks the histories of clients, and tests real processes
+//	sim         the simulated world, its faults and its campaigns
+//	lab         scenarios, experiments, the playground and the course
+//	cmd         the programs
+//	dev         the development tools
 package odradek

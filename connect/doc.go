@@ -17,6 +17,22 @@
 // An error is transient unless it is a [HaltError]. A sink passes a bad record to Task.Reject.
 // [TopicError], Batch.Part and [Task.FailPart] limit a failure to one part of a task.
 //
+// The folders are the data model (data), the runtime (worker) and the connectors: file, httpsink,
+// mirror, postgres and s3. They share these packages in internal:
+//
+//	herder, control      which worker runs which task, and the operations of a group
+//	task                 the loop between a source or sink and the cluster
+//	offsets, ledger      source offsets, and how a source continues after a restore
+//	pipeline             validates a connector, and runs its converters and transforms
+//	convert, transform   converters and transforms
+//	exact, temporal      the header with exact values, and the types of times
+//	jsontext             JSON tokens
+//	javaconfig           the settings of Kafka Connect
+//	extension            what the worker offers only to built-in connectors
+//	httptransport        HTTP clients, with TLS and proxies
+//	integration          tests with real servers
+//	simulation           the herder and the tasks under simulated faults
+//
 // Read plugin.go first, then source.go or sink.go. examples/connector passes a plugin to
 // worker.Serve. See docs/guides/connect.md.
 package connect

@@ -1,5 +1,18 @@
-// Package controller implements the controller's logic for requests that read or change cluster
-// metadata.
+// Package controller makes the decisions that change the cluster's metadata. The election of a
+// partition's leader is one of them; see partition_change.go. Its folders replicate the decisions:
+//
+//	raft      elects the active controller and commits records: KRaft as a pure state machine
+//	quorum    runs raft on the network and the disk
+//	snapshot  snapshots of the metadata log
+//	lineage   tells two histories of a metadata log apart
+//
+// Others have what the active controller does by itself:
+//
+//	healer    moves replicas away from lost brokers and full disks
+//	ledger    the healer's state in the metadata log
+//	janitor   claims and cleans the bucket of tiered storage
+//
+// # Decisions
 //
 // Each request is handled by a decision function of the form
 //

@@ -10,6 +10,16 @@
 // shard outside the poller. Only a shard's own thread accesses its state. Shards communicate
 // through Shard.Post, mailboxes and shared listeners.
 //
+// # Folders
+//
+//	certs               TLS configurations from Kafka's settings
+//	kerberos            both sides of SASL GSSAPI
+//	objectstore         the buckets of tiered storage: S3, or a directory
+//	httpguard           the defences of Odradek's HTTP servers
+//	loopback            free addresses for local servers
+//	wait                sleeping and retrying on the system clock
+//	internal/sendqueue  the length of a socket's send queue
+//
 // # Backends
 //
 // The Linux backend (*_linux.go) uses epoll and sendfile, with one OS thread per shard. The

@@ -16,5 +16,16 @@
 // from the environment, or change GOMAXPROCS, resource limits, the garbage collector or the default
 // logger.
 //
+// Besides nodetest, the folders implement the node:
+//
+//	logdir            inspects, locks and initializes a log directory
+//	logging           the log handler
+//	nodelogin         Kerberos tickets and OAuth tokens
+//	memlimit          the memory that the process may use
+//	nodeopts          options of Start that are not public
+//	version           the name of a build
+//	internal/join     completes the settings of a node that joins a cluster
+//	internal/metrics  serves the metrics and the health checks
+//
 // Read node.go first, then run.go. See also docs/guides/embedding.md.
 package node

@@ -12,6 +12,15 @@
 //
 // The package performs no network I/O.
 //
+// # Folders
+//
+//	partitions   hosts the replicas of a shard, and gives them their roles
+//	replication  followers fetch from their leader and truncate; leaders maintain the ISR
+//	storage      log directories: placement, recovery and disk failures
+//	salvage      recovers batches that an open log cannot return
+//	tiering      copies old records to a bucket, and reads them from there
+//	shardtest    a shard for the unit tests of these components
+//
 // # Invariants
 //
 //   - logStartOffset <= highWatermark <= logEndOffset.

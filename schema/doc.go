@@ -7,6 +7,7 @@
 //   - contract interprets metadata and rules.
 //   - client calls a registry's REST API.
 //   - serde encodes and decodes records in Confluent's wire formats.
+//   - registry is the schema registry, which keeps its state in a topic.
 //
 // No schema ever causes a file or URL to be read: imports come only from references.
 //

@@ -94,4 +94,22 @@
 // topology in the cluster, and [Run] refuses a change that would give wrong results with
 // [ErrIncompatible]. The error lists the choices, such as [Topology.RenameStore] and
 // [Topology.DiscardStore].
+//
+// # Folders
+//
+// schemas has codecs for a schema registry, state and pebblestore have the backends of stores, and
+// streamstest tests topologies. The implementation is in internal:
+//
+//	graph, flow      the untyped topology, and the typed operators between its nodes
+//	table, window    the operators on tables and windows
+//	store            a task's view of a store
+//	task             runs one subtopology for one partition
+//	watermark        keeps time order across repartition topics
+//	engine           one member of the group: it restores, feeds and commits its tasks
+//	assign           distributes the tasks among the members
+//	topics           prepares the cluster for a topology
+//	changelog        keeps local stores equal to their changelogs
+//	recovery         continues after the topics were restored from a backup
+//	driver           runs a topology synchronously, for streamstest
+//	statetest        the contract test of backends
 package streams

@@ -4,6 +4,7 @@
 //
 // Invariant: a follower fetches from its flushed end offset, so the high watermark covers only
 // records that the whole ISR has flushed. Package replica has the rules. No committed record
-// is discarded before its replacement is verified (replacement.go). Read fetcher.go and isr.go, and
-// see docs/internals/replication.md.
+// is discarded before its replacement is verified (replacement.go).
+//
+// Read fetcher.go, fetcher_truncation.go and isr.go. See docs/internals/replication.md.
 package replication

@@ -4,7 +4,7 @@
 // A crash image is a copy of all of the node's disks to which a crash has been applied. The
 // production broker starts on it in a private world, and must recover what the node has promised:
 //
-//	running node --observer--> promises ------------------------------+
+//	running node --observer--> guarantees ----------------------------+
 //	     |                                                            v
 //	     +-- disk.Step --> sampler --> trial: copy, crash, start --> verify
 //
@@ -26,6 +26,6 @@
 // crash-images takes them even at intensity 0. They count for statement coverage, but for no probe,
 // crash point or branch of `sim coverage --shares`.
 //
-// Start with checker.go, then promises.go, trial.go and verify.go. See
+// Start with checker.go, then guarantees.go, trial.go and verify.go. See
 // docs/internals/simulation.md.
 package crashimage

@@ -1,0 +1,14 @@
+// Package cmd has no code. Its folders are the programs that users install.
+//
+//	odradekd    the broker alone
+//	odradek     the broker, its tools, the console and the simulator
+//	seededtest  `go test` on a seeded Go runtime, for package sim/simtest
+//
+// The first two share these:
+//
+//	internal/serve   `odradek serve`, which odradekd runs too
+//	internal/cli     standard streams, tables, errors and exit statuses
+//	internal/gctune  the settings of the garbage collector
+//
+// The tools that develop Odradek are in dev.
+package cmd
