@@ -7,7 +7,7 @@ import (
 )
 
 // buildFiles can affect every target.
-var buildFiles = []string{"go.mod", "go.sum", "Makefile", ".ci"}
+var buildFiles = []string{"go.mod", "go.sum", "Makefile", "dev/make", ".ci"}
 
 // museumDirs has the code that builds, provokes and detects the planted bugs.
 var museumDirs = []string{"sim", "jepsen/check", "jepsen/oracle", "dev/museum"}

@@ -1,6 +1,6 @@
 // Command ci runs the make targets of `make gate`, `make affected`, `make ci` and
 // `make release-check`. It continues after a failure, and ends with a table of results, times and
-// budgets. The Makefile lists the targets.
+// budgets. dev/make/ci.mk lists the targets.
 //
 // Two sequences run at once. The foreground has the tests that use real time, which mostly wait.
 // The CPU-bound background has a lower priority, so that it does not delay them.

@@ -1,0 +1,51 @@
+# Upgrades from earlier releases.
+#
+# MIB=96          data size for `make healing`; from 512, moves have the default throttle
+
+MIB := 96
+
+.PHONY: released-binary upgrade upgrade-previous platform healing healing-previous
+
+# Starts a command that has the source of the release in $$tree.
+WITH_RELEASE = set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
+	git archive -o "$$tree/source.tar" $(RELEASED); tar -xf "$$tree/source.tar" -C "$$tree";
+RELEASED_BIN = $(CURDIR)/bin/odradek-$(RELEASED)
+
+released-binary:
+	@$(WITH_RELEASE) $(GO_BATCH) build -C "$$tree" -trimpath -o "$(RELEASED_BIN)" ./cmd/odradek
+
+# A rolling upgrade from the released version under load, with crashes in each mix of versions.
+# A stream application is upgraded and downgraded first, and each connector is upgraded.
+upgrade: binary released-binary
+	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" \
+		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED=$(RELEASED) RELEASED_BIN="$(RELEASED_BIN)" \
+		$(GO) test -count 1 -parallel 3 -run Upgrade ./connect/internal/integration \
+		./cmd/odradek/internal/servers
+	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
+		--upgrade-from "$(RELEASED_BIN)"
+
+upgrade-previous: binary
+	for release in $(PREVIOUS); do \
+		$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$$release || exit 1; done
+
+# Runs a pipeline of all features through a rolling upgrade, a lost node and the loss of all disks.
+# Needs PostgreSQL and SeaweedFS. The logs stay in bin/_platform.
+platform: binary released-binary
+	@rm -rf bin/_platform; mkdir bin/_platform
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" .ci/unskipped $(GO) test \
+		./dev/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
+
+# Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
+# through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
+HEALING_TESTS := ^TestHealing
+healing: released-binary
+	@rm -rf bin/_healing; mkdir bin/_healing
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v -timeout 30m \
+		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
+
+# The healer through an upgrade from 0.4, the last release without one, and a downgrade to it.
+healing-previous:
+	$(MAKE) --no-print-directory healing RELEASED=0ba547a1 HEALING_TESTS='^TestHealing.+grade'
