@@ -97,6 +97,8 @@ func (l *Listing) checkGap(i int, end int64) error {
 
 // explainGap describes the evidence that the gap [from, to) before segment i once held records. It
 // returns "" if there is none.
+//
+//tidy:allow bare-int64 a range, which tools have as plain numbers
 func (l *Listing) explainGap(i int, from, to int64) string {
 	if i == 0 && !l.Clean {
 		return "" // retention may have advanced since the checkpoint

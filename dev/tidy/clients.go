@@ -10,7 +10,7 @@ import (
 // They share their caller's options among goroutines, and kgo writes to some of them.
 func checkClientLock(t *tree) {
 	const lockFile = "client/gateway/franz/options.go"
-	libraries := []string{"connect/", "streams/", "client/", "schema/"}
+	libraries := []string{"connect/", "streams/", "client/gateway/", "schema/"}
 	unlocked := []string{"kgo.NewClient", "kgo.NewGroupTransactSession", "kgo.ValidateOpts",
 		"kadm.NewOptClient"}
 	t.eachFile(func(_ *pkg, f *file) {

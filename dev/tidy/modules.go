@@ -30,7 +30,7 @@ var dependencies = map[string]string{
 
 	"golang.org/x/term":                    "cmd dev",
 	"github.com/spf13/cobra":               "cmd dev",
-	"github.com/spf13/pflag":               "cmd dev",
+	"github.com/spf13/pflag":               "jepsen/measure cmd dev",
 	"github.com/VictoriaMetrics/metrics":   "node/internal cmd",
 	"github.com/VictoriaMetrics/easyproto": "node/internal",
 	"github.com/yuin/goldmark":             "lab/playground",
@@ -43,7 +43,7 @@ var dependencies = map[string]string{
 	"software.sslmate.com/src/go-pkcs12":         "netio/certs node/nodelogin",
 	"github.com/pavlo-v-chernykh/keystore-go/v4": "netio/certs node/nodelogin",
 	"github.com/youmark/pkcs8":                   "netio/certs node/nodelogin",
-	"golang.org/x/crypto/x509roots/fallback":     "cmd",
+	"golang.org/x/crypto/x509roots/fallback":     "cmd dev/dist",
 
 	// Compression and hashes.
 	"github.com/klauspost/compress": "core/batch client/manifest connect cmd/odradek/internal/bench",

@@ -44,7 +44,7 @@ var layers = []layer{
 
 	// Programs.
 	{"cmd", "core controller broker netio diskio client node schema streams connect jepsen sim lab"},
-	{"dev", "core netio diskio client node streams jepsen sim lab"},
+	{"dev", "core netio diskio client node schema streams jepsen sim lab"},
 	{"examples", "node streams connect"},
 	{"deploy", ""},
 }

@@ -48,6 +48,9 @@ func isDeterministic(dir string) bool {
 	if under(dir, "streams/internal") {
 		return !isTestSupport(dir)
 	}
+	if under(dir, "core/base") {
+		return false // it formats and parses text for tools too, with floats and regular expressions
+	}
 	return inBroker(dir) || under(dir, "client/admin/restore", "client/gateway/calls",
 		"schema/registry/state", "schema/registry/instance", "lab/protocols")
 }

@@ -55,6 +55,7 @@ type entry struct {
 	broker, transient bool
 }
 
+//tidy:allow package-variable a read-only table
 var list = []entry{
 	{kind: Offsets, matches: named(kafka.ConsumerOffsetsTopic), broker: true,
 		contents: "the committed offsets of all groups"},

@@ -22,6 +22,8 @@ type Log struct {
 func (l Log) Lag(position int64) int64 { return l.Between(position, l.End) }
 
 // Between is like Lag, for the offsets [from, to).
+//
+//tidy:allow bare-int64 a range, which tools have as plain numbers
 func (l Log) Between(from, to int64) int64 {
 	from = max(from, l.Start)
 	if from >= l.End-l.Markers {
