@@ -54,7 +54,7 @@ var ruleSubjects = []ruleSubject{
 	{title: "Connectors", dir: "connect/",
 		intro: "`connect/internal/simulation` checks these rules on the production workers, with a\n" +
 			"fake source and a fake sink."},
-	{title: "Schema registry", dir: "cmd/odradek/internal/servers/"},
+	{title: "Schema registry", dir: "schema/registry/"},
 }
 
 // subjectOf returns the index of a rule's subject, or -1.

@@ -45,6 +45,9 @@ var checkerDirs = []string{
 	"schema/registry/internal/simulation",
 }
 
+// toolDirs are left out. Their rules are about a user's application or a search, not the broker.
+var toolDirs = []string{"sim/apprun", "sim/explore"}
+
 var (
 	prefixedRule   = regexp.MustCompile(`^[A-Z]{1,2}-[A-Z][A-Za-z]+$`)
 	plainRule      = regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
@@ -128,6 +131,9 @@ func fileWithLiteral(files []checkerFile, text string) string {
 func parseCheckers(repository fs.FS) ([]checkerFile, error) {
 	var files []checkerFile
 	visit := func(path string, _ fs.DirEntry, err error) error {
+		if slices.Contains(toolDirs, path) {
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
