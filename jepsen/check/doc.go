@@ -3,8 +3,7 @@
 // records.
 //
 // The simulator and the tests against real processes use the same checks. The package does no I/O,
-// and a history always yields the same verdict. The exception is [RunSearched], which has a timeout
-// and returns Undecided when it expires.
+// and a history always yields the same verdict.
 //
 // # Requirements on a history
 //

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -41,9 +40,12 @@ const (
 	// windowUnseenMax limits the batches in a window that may have been appended but were never read.
 	// Each doubles the cost of a failing search.
 	windowUnseenMax = 4
+	// searchStepsMax limits the calls of the model in one search. It counts steps and not time, so
+	// that the verdict is the same on every machine.
+	searchStepsMax = 50_000_000
 )
 
-// Search configures the linearizability search. The zero value sets no limits.
+// Search configures the linearizability search. The zero value searches every window that fits.
 type Search struct {
 	// Seed seeds the random choice of windows to search when the history has more than OperationsMax
 	// operations.
@@ -51,11 +53,8 @@ type Search struct {
 	// OperationsMax limits the number of operations searched; 0 means no limit. It does not apply to
 	// partitions that fail a check.
 	OperationsMax int
-	// Timeout is the timeout of one attempt to search a window. If two attempts time out, the window
-	// is undecided. Zero means no timeout.
-	Timeout time.Duration
-	// windowMin, if non-zero, overrides windowOperationsMin.
-	windowMin int
+	// windowMin and stepsMax, if non-zero, override windowOperationsMin and searchStepsMax.
+	windowMin, stepsMax int
 }
 
 // Searched reports how much of a history was searched.
@@ -75,9 +74,8 @@ func (s *Searched) Add(other Searched) {
 	s.Left += other.Left
 }
 
-// RunSearched is like Run, but cross-checks the verdict with a linearizability search. It reads the
-// clock and starts goroutines, which outlive the call only if a search times out. A timeout yields
-// Undecided, and is the only source of nondeterminism.
+// RunSearched is like Run, but cross-checks the verdict with a linearizability search. A search that
+// needs too many steps yields Undecided.
 func RunSearched(h *History, s Search) (Verdict, Searched) {
 	return s.run(views(h), Checks())
 }
@@ -106,14 +104,26 @@ func (s Search) run(all []*view, checks []Check) (Verdict, Searched) {
 	return verdict, searched
 }
 
-// Order searches for a linearization of operations under a model. It retries once after a timeout,
-// because the time may have passed while the process was suspended.
+// Order searches for a linearization of operations under a model. The result is Unknown if that
+// takes too many steps. The model must have a Step function and no partitions.
 func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
-	result := porcupine.CheckOperationsTimeout(model, all, s.Timeout)
-	if result == porcupine.Unknown {
-		result = porcupine.CheckOperationsTimeout(model, all, s.Timeout)
+	stepsLeft := cmp.Or(s.stepsMax, searchStepsMax)
+	step := model.Step
+	model.StepContext = nil
+	model.Step = func(state, input, output any) (bool, any) {
+		stepsLeft--
+		if stepsLeft < 0 {
+			return false, state // with every step rejected, Porcupine backtracks to the start and ends
+		}
+		return step(state, input, output)
 	}
-	return result
+	switch {
+	case porcupine.CheckOperations(model, all):
+		return porcupine.Ok
+	case stepsLeft < 0:
+		return porcupine.Unknown
+	}
+	return porcupine.Illegal
 }
 
 // choose marks the windows to search.
@@ -161,7 +171,7 @@ func compare(windows []*window, verdict *Verdict) {
 			case w.result == porcupine.Unknown:
 				whole = false
 				v.open = append(v.open, fmt.Sprintf("the linearizability search of %d operations between "+
-					"events %d and %d timed out", len(w.operations), w.from, w.to))
+					"events %d and %d took too many steps", len(w.operations), w.from, w.to))
 			}
 		}
 		if v.inverted && whole {

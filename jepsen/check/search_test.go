@@ -3,7 +3,6 @@ package check
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"odradek/core/kafka"
 	"odradek/dev/testkit/suite"
@@ -123,9 +122,9 @@ func TestSearchFindsABrokenChecker(t *testing.T) {
 	}
 }
 
-// A search that times out makes the verdict Undecided. This one would take minutes: it has hundreds
-// of groups of 14 concurrent reads, followed by an end offset that no order explains.
-func TestSearchTimeout(t *testing.T) {
+// A search with too many steps makes the verdict Undecided. This one would take minutes: it has
+// hundreds of groups of 14 concurrent reads, followed by an end offset that no order explains.
+func TestSearchEndsAtItsStepLimit(t *testing.T) {
 	h := new(History)
 	list := func(call, ret Event, end kafka.Offset) {
 		h.Lists = append(h.Lists, ListOffsets{Offset: end, Operation: Operation{
@@ -138,10 +137,10 @@ func TestSearchTimeout(t *testing.T) {
 		}
 	}
 	list(100*groups+1, 100*groups+2, 99)
-	verdict, searched := Search{windowMin: windowOperationsMax, Timeout: time.Nanosecond}.run(
+	verdict, searched := Search{windowMin: windowOperationsMax, stepsMax: 100_000}.run(
 		views(h), blindChecks())
 	if verdict.Result != Undecided || searched.Windows != 1 ||
-		!strings.Contains(verdict.Open[0], "timed out") {
+		!strings.Contains(verdict.Open[0], "too many steps") {
 		t.Errorf("%v, %+v", verdict, searched)
 	}
 }

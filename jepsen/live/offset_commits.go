@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -131,14 +130,9 @@ func (r *recorder) settled(s groups.Settlement) {
 
 // checkGroups checks the history of the consumer groups against every invariant.
 func (r *recorder) checkGroups() check.Verdict {
-	verdict, _ := groups.RunSearched(&r.consumed, check.Search{OperationsMax: groupSearchMax,
-		Timeout: groupSearchTimeout})
+	verdict, _ := groups.RunSearched(&r.consumed, check.Search{OperationsMax: groupSearchMax})
 	return verdict
 }
 
-const (
-	// groupSearchMax limits the offset operations that the linearizability search covers, and
-	// groupSearchTimeout the duration of one search.
-	groupSearchMax     = 20_000
-	groupSearchTimeout = 30 * time.Second
-)
+// groupSearchMax limits the offset operations that the linearizability search covers.
+const groupSearchMax = 20_000

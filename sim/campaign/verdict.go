@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"slices"
-	"time"
 
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
@@ -10,9 +9,6 @@ import (
 
 // searchOperationsMax bounds the operations that the linearizability search covers.
 const searchOperationsMax = 100_000
-
-// searchTimeout bounds one search in real time. An operation normally takes microseconds.
-const searchTimeout = 30 * time.Second
 
 // conclude checks the clients' history.
 func (r *Run) conclude() *Result {
@@ -25,8 +21,7 @@ func (r *Run) conclude() *Result {
 	}
 	if w.Failure() == nil {
 		r.completed = true
-		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax,
-			Timeout: searchTimeout}
+		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax}
 		verdict, searched := h.Recorder.Check(h.Ledger, search)
 		if h.BeforePowerLoss != nil {
 			first, more := h.BeforePowerLoss.Check(h.Ledger, search)

@@ -3,8 +3,7 @@
 // and committed offsets.
 //
 // The simulator and the tests against real processes use the same invariants. The package shares
-// its event, outcome and verdict types with jepsen/check, and is equally deterministic: only
-// RunSearched reads a clock, and returns Undecided on a timeout.
+// its event, outcome and verdict types with jepsen/check, and is equally deterministic.
 //
 // # Partition ownership
 //

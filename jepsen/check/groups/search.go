@@ -20,8 +20,6 @@ const (
 
 // RunSearched is like Run, but cross-checks the registers with the Porcupine linearizability
 // checker. If the invariants and Porcupine disagree, one of them has a bug, and the history fails.
-// Unlike the rest of the package, RunSearched reads the clock and starts goroutines, which outlive
-// the call only if a search times out.
 func RunSearched(h *History, s check.Search) (check.Verdict, check.Searched) {
 	var verdict check.Verdict
 	var searched check.Searched
@@ -62,7 +60,7 @@ func (v *view) crossCheck(r *register, s check.Search, verdict *check.Verdict,
 	switch {
 	case result == porcupine.Unknown:
 		v.open = append(v.open, v.partitionName(r.partition)+
-			": the linearizability search of its commits and fetches timed out")
+			": the linearizability search of its commits and fetches took too many steps")
 	case result == porcupine.Illegal && a == nil:
 		disagree("the search found no linearization of its commits and fetches, but no invariant is " +
 			"violated")

@@ -60,8 +60,8 @@ type checker struct {
 	reported int
 }
 
-// Run checks a history against every rule. The result is deterministic unless the linearizability
-// search times out, which makes it undecided.
+// Run checks a history against every rule. It is undecided if the linearizability search takes too
+// many steps.
 func Run(h *History, search check.Search) (check.Verdict, check.Searched) {
 	c := &checker{history: h, search: search}
 	for _, p := range h.Periods {

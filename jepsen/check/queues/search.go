@@ -64,7 +64,7 @@ func (c *checker) searchTerm(r *record, term uint64) {
 		c.report(ids, "no order explains %v and %v", r.deliveries, r.acks)
 	case porcupine.Unknown:
 		c.verdict.Add(check.Verdict{Open: []string{fmt.Sprintf(
-			"%s: the linearizability search of offset %d timed out", c.history.Name, r.offset)}})
+			"%s: the linearizability search of offset %d took too many steps", c.history.Name, r.offset)}})
 	}
 }
 
