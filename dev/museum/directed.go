@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
 	"path"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // bugVariable is the environment variable that enables a bug, by its number, in a test binary.
@@ -62,14 +64,17 @@ func (m *museum) tryTest(b *bug) error {
 // runTest runs one test of the package in dir with a bug enabled, or with none if number is 0. It
 // returns "" if the test passes, and otherwise its function's name or the first line of output.
 func (b *build) runTest(number int, dir, name string) (string, error) {
-	command := exec.Command(b.testBinaries[dir], "-test.failfast", "-test.timeout", testTimeout,
+	// The limit is on CPU time, so that a busy machine cannot end the test.
+	script := fmt.Sprintf(`ulimit -t %d && exec "$@"`, runCPUMax/time.Second)
+	command := exec.Command("sh", "-c", script, "sh", b.testBinaries[dir], "-test.failfast",
 		"-test.run", "^"+strings.ReplaceAll(name, "/", "$/^")+"$")
 	command.Dir = dir
 	command.Env = append(command.Environ(), longTests, noFailFile,
 		bugVariable+"="+strconv.Itoa(number))
 	out, err := command.CombinedOutput()
-	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return firstFailure(out), nil
+	exit, failed := errors.AsType[*exec.ExitError](err)
+	if !failed {
+		return "", err
 	}
-	return "", err
+	return cmp.Or(firstFailure(out), exit.String()), nil // a killed test may have printed nothing
 }
