@@ -23,6 +23,10 @@ GO ?= go
 # Tests run at full size in every target but `test`. See dev/testkit/suite.
 export LONG_TESTS := 1
 
+# No limit on a test's wall time, which would make its verdict depend on the machine's load. dev/ci
+# ends a target that hangs, and in a terminal Ctrl-\ does. Both print the goroutines.
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -timeout=0
+
 # For commands that only compile or analyze: less garbage collection, for more memory.
 GO_BATCH := GOGC=300 $(GO)
 
@@ -60,7 +64,7 @@ test:
 	LONG_TESTS= $(GO) test ./...
 
 long:
-	$(GO) test -timeout 20m $(addprefix ./,$(or $(PACKAGES),...))
+	$(GO) test $(addprefix ./,$(or $(PACKAGES),...))
 
 # The edit loop. Compiling takes far longer than one run, so it builds only the simulator, and does
 # not optimize our packages.

@@ -54,7 +54,7 @@ jobs:
       matrix:
         target: ${{ fromJSON(needs.plan.outputs.targets) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 100
+    timeout-minutes: 150 # more than the limit of a target in dev/ci, whose log shows what hangs
     # .ci/servers and the conformance tests install Debian packages as root.
     container:
       image: buildpack-deps:bookworm

@@ -5,6 +5,8 @@
 // Two sequences run at once. The foreground has the tests that use real time, which mostly wait.
 // The CPU-bound background has a lower priority, so that it does not delay them.
 //
+// Each target has one time limit, which only ends a hang. The Makefile turns off that of `go test`.
+//
 // With -since, it runs only the targets and packages that the changes since a commit can affect.
 // graph.go finds the packages, and affected.go maps them to targets.
 //

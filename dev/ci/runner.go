@@ -14,14 +14,18 @@ import (
 	"time"
 )
 
-// stopTimeout is how long a target may take to exit after SIGTERM.
+// stopTimeout is how long a target may take to exit after a signal.
 const stopTimeout = 5 * time.Second
+
+var errTimedOut = errors.New("the target has reached its time limit")
 
 // runner runs targets. It prints each one's output in one piece, and saves the results after each,
 // so that an interrupted run can be continued.
 type runner struct {
 	dir     string
 	timeout time.Duration
+	// foregroundEnded is closed when the foreground sequence has ended.
+	foregroundEnded chan struct{}
 
 	mutex sync.Mutex // guards the fields below
 	all   []*target
@@ -58,9 +62,11 @@ func (r *runner) run(ctx context.Context, selected []*target) error {
 	if err := r.runTarget(ctx, binary); err != nil || binary.Status != passed {
 		return err
 	}
+	r.foregroundEnded = make(chan struct{})
 	done := make(chan error)
 	go func() { done <- r.runSequence(ctx, background) }()
 	err = r.runSequence(ctx, foreground)
+	close(r.foregroundEnded)
 	return errors.Join(err, <-done)
 }
 
@@ -102,8 +108,13 @@ func (r *runner) runTarget(ctx context.Context, t *target) error {
 	fmt.Fprintf(r.out, "--- make %s: started, output in %s\n", t.Name, log.Name())
 	r.mutex.Unlock()
 
-	limited, cancel := context.WithTimeout(ctx, r.timeout)
-	defer cancel()
+	limited, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		if r.awaitTimeout(limited, t) {
+			cancel(errTimedOut)
+		}
+	}()
 	start := time.Now()
 	state, err := runGroup(limited, makeCommand(t), log)
 	if err != nil {
@@ -132,6 +143,24 @@ func (r *runner) runTarget(ctx context.Context, t *target) error {
 	return saveResults(r.dir, r.all)
 }
 
+// awaitTimeout waits until a target has used up its time, and returns false if ctx is done first.
+// The foreground can starve a background target, whose time therefore counts only after that.
+func (r *runner) awaitTimeout(ctx context.Context, t *target) bool {
+	if t.Background {
+		select {
+		case <-r.foregroundEnded:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	select {
+	case <-time.After(r.timeout):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
 func makeCommand(t *target) []string {
 	words := []string{"make", "--no-print-directory", t.Name,
 		"PACKAGES=" + strings.Join(t.Packages, " ")}
@@ -149,7 +178,13 @@ func runGroup(ctx context.Context, words []string, log *os.File) (*os.ProcessSta
 	command := exec.CommandContext(ctx, words[0], words[1:]...)
 	command.Stdout, command.Stderr = log, log
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGTERM) }
+	command.Cancel = func() error {
+		signal := syscall.SIGTERM
+		if context.Cause(ctx) == errTimedOut {
+			signal = syscall.SIGQUIT // Go programs print their goroutines, which shows what hangs
+		}
+		return syscall.Kill(-command.Process.Pid, signal)
+	}
 	command.WaitDelay = stopTimeout
 	err := command.Run()
 	if command.ProcessState == nil {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -104,6 +105,21 @@ func TestHungTargetTimesOut(t *testing.T) {
 	hang := &target{Name: "hang"}
 	if err := r.runTarget(t.Context(), hang); err != nil || hang.Status != timedOut {
 		t.Errorf("got %q, %v", hang.Status, err)
+	}
+}
+
+func TestTimeOfTheBackgroundCountsAfterTheForeground(t *testing.T) {
+	for background, want := range map[bool]time.Duration{false: time.Hour, true: 4 * time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &runner{timeout: time.Hour, foregroundEnded: make(chan struct{})}
+			time.AfterFunc(3*time.Hour, func() { close(r.foregroundEnded) })
+			start := time.Now()
+			expired := r.awaitTimeout(t.Context(), &target{Background: background})
+			if !expired || time.Since(start) != want {
+				t.Errorf("background %v: got %v after %v, want true after %v", background, expired,
+					time.Since(start), want)
+			}
+		})
 	}
 }
 

@@ -50,13 +50,13 @@ kerberos:
 tiered-kill:
 	@mkdir -p bin; rm -rf bin/_artifacts
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 $(GO) test ./jepsen/live -count 1 \
-		-run TestTieredStorage -v -timeout 0 -artifacts -outputdir "$(CURDIR)/bin" -tiered-time $(TIME)
+		-run TestTieredStorage -v -artifacts -outputdir "$(CURDIR)/bin" -tiered-time $(TIME)
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
 # Needs helm, docker-compose, prometheus and promtool, which .ci/servers installs.
 deploy: binary
 	PATH="$(CURDIR)/bin:$$PATH:$(CURDIR)/bin/_deploy/bin:$(CURDIR)/bin/_prometheus/usr/bin" \
-		ODRADEK_TEST_SERVERS=1 $(GO) test ./deploy -count 1 -parallel 2 -timeout 5m
+		ODRADEK_TEST_SERVERS=1 $(GO) test ./deploy -count 1 -parallel 2
 
 # Tests a full disk on small ext4 and btrfs images. Requires root to mount them.
 full-disk:
@@ -71,10 +71,10 @@ full-disk:
 power-loss:
 	@mkdir -p bin/power; rm -f bin/power.img; truncate -s 12G bin/power.img; \
 		mkfs.btrfs -q bin/power.img >/dev/null && mount -o loop bin/power.img bin/power || exit 1; \
-		$(GO) test ./jepsen/live -run TestPowerLoss -v -timeout 1h -power-disk $(CURDIR)/bin/power; \
+		$(GO) test ./jepsen/live -run TestPowerLoss -v -power-disk $(CURDIR)/bin/power; \
 		code=$$?; umount bin/power; rm -f bin/power.img; exit $$code
 
 # Runs three nodes under load through missing, stalled, hung, full and corrupt disks, on ext4 images.
 # Requires root.
 disk-faults:
-	unshare -m $(GO) test ./jepsen/live -run TestDiskFaults -v -timeout 20m -disk-faults '$(or $(CASES),.)'
+	unshare -m $(GO) test ./jepsen/live -run TestDiskFaults -v -disk-faults '$(or $(CASES),.)'

@@ -25,17 +25,16 @@ endef
 # Runs the campaigns with all faults. The tests of sim/campaign have seeds 1 to 100 and the first
 # seeds of most workloads, with checks of what they reach. A failure prints its replay command.
 seeds: binary
-	$(GO) test -timeout 20m -skip 'Campaign$$' $(CAMPAIGNS)
+	$(GO) test -skip 'Campaign$$' $(CAMPAIGNS)
 	$(call seeds-twice,101-120)
 	bin/odradek sim run --seeds $(SEEDS)
 	for part in "9-40 disks" "1-15 requests" "1-10 races" "1-3 io-errors" "5-20 tiered" "1-4 crash-images"; do \
 		set -- $$part; bin/odradek sim run --seeds $$1 --workload $$2 || exit 1; done
-	ODRADEK_SEED=1-200 $(GO) test ./streams/streamstest/internal/simulation -run $(BROAD_CAMPAIGNS) -skip Restore -timeout 20m
-	ODRADEK_SEED=1-200 $(GO) test ./streams/streamstest/internal/simulation -run '^TestRestoreCampaign$$' -timeout 20m
+	ODRADEK_SEED=1-200 $(GO) test ./streams/streamstest/internal/simulation -run $(BROAD_CAMPAIGNS)
 	ODRADEK_SEED=1-20 $(GO) test ./streams/streamstest/internal/simulation -run 'Campaign$$' -skip $(BROAD_CAMPAIGNS)
-	ODRADEK_SEED=1-200 $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
-	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign -timeout 20m
-	ODRADEK_SEED=1-150 $(GO) test ./schema/registry/internal/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=1-200 $(GO) test ./connect/internal/simulation -run TestCampaign
+	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign
+	ODRADEK_SEED=1-150 $(GO) test ./schema/registry/internal/simulation -run Campaign
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
@@ -106,7 +105,7 @@ museum-check:
 	$(GO) run ./dev/museum --check
 
 TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test \
-	./dev/conformance/internal/applications -parallel 4 -timeout 20m
+	./dev/conformance/internal/applications -parallel 4
 
 # Runs the Python examples, kcat and a Java application against `odradek sim serve`.
 applications: binary
@@ -118,7 +117,7 @@ applications: binary
 simtest:
 	$(GO) test -tags synctests ./sim/simtest/...
 	.ci/unskipped $(GO) run ./cmd/seededtest -run 'Franz|Seeded' ./sim/simtest
-	$(GO) run ./cmd/seededtest -v -timeout 60m ./examples/billing
-	.ci/unskipped $(GO) test -tags synctests -timeout 30m -run '^TestDocumentedModule' ./sim/simtest \
+	$(GO) run ./cmd/seededtest -v ./examples/billing
+	.ci/unskipped $(GO) test -tags synctests -run '^TestDocumentedModule' ./sim/simtest \
 		-external-module -seeded-runtime
-	.ci/unskipped $(GO) test -timeout 20m ./cmd/seededtest -seeded-runtime
+	.ci/unskipped $(GO) test ./cmd/seededtest -seeded-runtime

@@ -21,23 +21,25 @@ UNCLAIMED = $(filter-out \
 	$(call go-list,-find $(addprefix ./,$(or $(PACKAGES),...)),PACKAGES must list directories of Go packages))
 
 # The race detector covers the product's packages that have a go statement or import sync, and those in
-# SHARED, whose tests call them concurrently. Benchmarks, test tools and the simulator are left out.
+# ALSO_RACED: their tests call them concurrently, or they have the goroutines of a tool for users.
+# Benchmarks, test tools and the rest of the simulator are left out.
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 THREADED    = $(patsubst ./%/,odradek/%,$(dir $(shell $(GREP_GO) --exclude='*_test.go' '$(CONCURRENT)' .)))
 PRODUCT    := $(addprefix odradek/,netio% diskio% node% client% schema% connect% streams% \
 	cmd/internal/cli cmd/internal/serve cmd/odradek/%)
 TOOLS      := $(addprefix odradek/,$(addprefix cmd/odradek/internal/,bench jepsen learn sim))
-SHARED     := $(addprefix odradek/,cmd/odradek core/wire/fields connect/internal/httptransport \
-	connect/httpsink schema/registry/state)
-RACE_PACKAGES = $(filter $(SHARED) $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
+ALSO_RACED := $(addprefix odradek/,cmd/odradek core/wire/fields connect/internal/httptransport \
+	connect/httpsink schema/registry/state sim/apprun/bridge lab/sweep jepsen/history \
+	jepsen/history/recording)
+RACE_PACKAGES = $(filter $(ALSO_RACED) $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
 REST_PACKAGES = $(filter-out $(RACE_PACKAGES),$(UNCLAIMED))
 
 # The race detector needs cgo. Programs that the tests build keep the caller's setting.
-RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -timeout 20m -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
+RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
 
 # The long suite of the packages that no other target of `make ci` tests.
 long-rest:
-	$(if $(REST_PACKAGES),$(GO) test -timeout 20m $(REST_PACKAGES),@echo "this target tests none of the selected packages")
+	$(if $(REST_PACKAGES),$(GO) test $(REST_PACKAGES),@echo "this target tests none of the selected packages")
 
 # Runs the packages that have property tests with new random cases. A failure prints its seed.
 properties:

@@ -36,14 +36,14 @@ platform: binary released-binary
 	@rm -rf bin/_platform; mkdir bin/_platform
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" .ci/unskipped $(GO) test \
-		./dev/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
+		./dev/platform -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
 # through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
 HEALING_TESTS := ^TestHealing
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
-	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v -timeout 30m \
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v \
 		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
 
 # The healer through an upgrade from 0.4, the last release without one, and a downgrade to it.
