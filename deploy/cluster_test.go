@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"math"
 	"net/http"
 	"os"
 	"os/exec"
@@ -197,14 +196,10 @@ func get(url string) (status int, body []byte, _ error) {
 	return response.StatusCode, body, err
 }
 
-// eventually polls a condition. It fails shortly before the test binary would time out.
+// eventually polls a condition. Each check may start a program, so it polls slowly.
 func eventually(t *testing.T, condition func() error) {
 	t.Helper()
-	timeout := time.Duration(math.MaxInt64)
-	if deadline, limited := t.Deadline(); limited {
-		timeout = time.Until(deadline) - 20*time.Second
-	}
-	suite.NoError(t, wait.For(t.Context(), 100*time.Millisecond, timeout, condition))
+	suite.NoError(t, wait.For(t.Context(), 100*time.Millisecond, 4*suite.WaitTimeout, condition))
 }
 
 func readFile(t *testing.T, path string) string {

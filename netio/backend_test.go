@@ -8,7 +8,6 @@ import (
 	"net"
 	"runtime"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -41,7 +40,7 @@ func TestStopLeavesNoGoroutineOrDescriptor(t *testing.T) {
 		t.Errorf("%d descriptors leaked", leaked)
 	}
 	// A goroutine is still counted for a moment after it has been joined.
-	suite.Eventually(t, 20*time.Second, func() error {
+	suite.Eventually(t, suite.WaitTimeout, func() error {
 		if leaked := runtime.NumGoroutine() - goroutines; leaked > 0 {
 			return fmt.Errorf("%d goroutines leaked", leaked)
 		}

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/dev/testkit/suite"
+	"odradek/netio/loopback"
 )
 
 // runOnNode runs body on a single-shard node and waits for it.
@@ -71,12 +72,7 @@ func TestDialHostNamesAndBothFamilies(t *testing.T) {
 }
 
 func TestDialErrors(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed := l.Addr().String()
-	_ = l.Close()
+	closed := loopback.MustFreeAddress(t)
 	runOnNode(t, func(tk *task.Task, w *env.World) {
 		// The resolver rejects this name without sending a query.
 		_, err := w.Network.Dial(tk, "no..host:1", highLimits(), new(funcHandler), kafka.Never)

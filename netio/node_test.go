@@ -14,6 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/netio"
 )
 
@@ -115,7 +116,7 @@ func dial(t testing.TB, address string) net.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	_ = c.SetDeadline(time.Now().Add(20 * time.Second)) // turns a hang into a failure
+	_ = c.SetDeadline(time.Now().Add(suite.WaitTimeout))
 	return c
 }
 

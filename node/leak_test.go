@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"odradek/dev/testkit/suite"
 )
 
 // CheckLeaks exports checkLeaks to the tests in package node_test.
@@ -24,7 +26,7 @@ func checkLeaks(t *testing.T) {
 	t.Cleanup(func() {
 		// Poll, because the test's clients close asynchronously, and a goroutine can still exist briefly
 		// after it has signalled completion.
-		deadline := time.Now().Add(20 * time.Second)
+		deadline := time.Now().Add(suite.WaitTimeout)
 		for processState() != before || runtime.NumGoroutine() > goroutines {
 			if runtime.Gosched(); time.Now().After(deadline) {
 				pprof.Lookup("goroutine").WriteTo(t.Output(), 1)

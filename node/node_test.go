@@ -157,7 +157,7 @@ func TestJoinTimeoutReportsTheCause(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			_, err = Start(ctx, c)
 			cancel()
-			if !errors.Is(err, context.DeadlineExceeded) || timeout > 5*time.Second {
+			if !errors.Is(err, context.DeadlineExceeded) || timeout > suite.WaitTimeout {
 				t.Fatalf("got %v, want a timeout with %q", err, want)
 			}
 		}

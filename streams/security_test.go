@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"odradek/dev/testkit/suite"
 	"odradek/netio/certs"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -53,7 +54,7 @@ func startSecureBroker(t *testing.T) ([]string, func(user, password string) []kg
 func TestRunOverTLSWithSASL(t *testing.T) {
 	t.Parallel()
 	brokers, login := startSecureBroker(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), suite.WaitTimeout)
 	defer cancel()
 	admin, err := kgo.NewClient(append(login("admin", "secret"), kgo.SeedBrokers(brokers...),
 		kgo.ConsumeTopics("shop-out"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),

@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -105,7 +105,7 @@ func TestRoutesAreReplayed(t *testing.T) {
 func TestDeniedRouteStopsUnderEveryPolicy(t *testing.T) {
 	t.Parallel()
 	brokers, login := startSecureBroker(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), suite.WaitTimeout)
 	defer cancel()
 	admin, err := kgo.NewClient(append(login("admin", "secret"), kgo.SeedBrokers(brokers...),
 		kgo.DisableClientMetrics())...)

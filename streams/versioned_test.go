@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/dev/testkit/suite"
 	"odradek/netio/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -329,7 +330,7 @@ func runUntilPrices(t *testing.T, bootstrap []string, want string, options ...st
 	if err := errors.Join(pricesErr, billsErr); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), suite.WaitTimeout)
 	done := make(chan error)
 	go func() { done <- app.Run(ctx) }()
 	got := ""

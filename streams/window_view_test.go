@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/dev/testkit/suite"
 	"odradek/netio/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -67,7 +68,7 @@ func runUntilSessions(t *testing.T, bootstrap []string, want string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), suite.WaitTimeout)
 	done := make(chan error)
 	go func() { done <- app.Run(ctx) }()
 	into := func(list *[]string) func(streams.Windowed[string], int64) bool {

@@ -154,7 +154,7 @@ func linesModulo(text string, p int) string {
 // awaitAssignments polls until the members of group g have the given partition counts.
 func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 	t.Helper()
-	suite.Eventually(t, 30*time.Second, func() error {
+	suite.Eventually(t, suite.WaitTimeout, func() error {
 		var got []int
 		rows := b.mustRun(t, "", "groups", "describe", "g", "--members")
 		for _, row := range strings.Split(strings.TrimSpace(rows), "\n") {

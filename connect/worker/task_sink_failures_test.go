@@ -150,16 +150,20 @@ func TestDelayErrorPostponesAllTopics(t *testing.T) {
 func TestKeepAliveExtendsACallUntilTheTaskStops(t *testing.T) {
 	suite.LongOnly(t)
 	f, outlasted := newTaskFixture(t, nodetest.Topic("in", 1)), new(atomic.Bool)
+	// A pause of the process that is longer than this fails the task, whatever the call does.
+	const pollInterval = 10 * time.Second
 	plugin, _ := hookSink{write: func(t *connect.Task, _ connect.SinkRecord) (err error) {
 		for began := time.Now(); err == nil; err = t.KeepAlive() {
-			if wait.Sleep(f.ctx, 10*time.Millisecond); time.Since(began) > 2500*time.Millisecond {
+			wait.Sleep(f.ctx, 10*time.Millisecond)
+			if time.Since(began) > pollInterval+time.Second {
 				outlasted.Store(true)
 			}
 		}
 		return err
 	}}.plugin()
 	f.produce("in", 0, "1")
-	_, stop := f.start(plugin, "topics=in", "consumer.override.max.poll.interval.ms=2000")
+	_, stop := f.start(plugin, "topics=in",
+		fmt.Sprint("consumer.override.max.poll.interval.ms=", pollInterval.Milliseconds()))
 	f.await("a call that outlasts its timeout", outlasted.Load)
 	f.equal([]any{stop(), f.records.Load()}, "[<nil> 0]")
 }

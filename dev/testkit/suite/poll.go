@@ -7,6 +7,11 @@ import (
 	"odradek/netio/wait"
 )
 
+// WaitTimeout is the timeout for something that must happen. It only turns a hang into a failure, so
+// it leaves room for the race detector on an overloaded machine. A timeout of the product that must
+// not expire during a test is a multiple of it.
+const WaitTimeout = time.Minute
+
 const pollInterval = 10 * time.Millisecond
 
 // Eventually repeats check until it passes. After the timeout, it stops the test with the last

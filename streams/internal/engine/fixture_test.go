@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// waitMax bounds every wait. It allows for a heavily loaded machine.
-	waitMax = 30 * time.Second
+	// waitMax bounds every wait.
+	waitMax = suite.WaitTimeout
 
 	changelogTopic = "app-counts-changelog"
 	repartition    = "app-words-repartition"

@@ -52,7 +52,8 @@ func (f *fixture) newLeader(
 	f.Cleanup(g.Close)
 	member, err := g.NewMember(gateway.MemberConfig{
 		Group: "app", ProtocolType: assign.ProtocolType, Protocol: assign.Protocol, Assign: distribute,
-		SessionTimeout: 2 * waitMax, RebalanceTimeout: 2 * waitMax, HeartbeatInterval: waitMax / 1000})
+		SessionTimeout: 2 * waitMax, RebalanceTimeout: 2 * waitMax,
+		HeartbeatInterval: 30 * time.Millisecond})
 	suite.NoError(f, err)
 	f.Cleanup(member.Leave)
 	p := &peer{member, f, s}
