@@ -13,16 +13,12 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/jepsen/process"
 	"odradek/netio/wait"
 )
-
-// restartTimeout limits the wait for a killed server's backends to release their shared memory.
-const restartTimeout = 10 * time.Second
 
 // immediateShutdown stops the server at once. Unlike SIGKILL, it releases the shared memory.
 const immediateShutdown = syscall.SIGQUIT
@@ -212,8 +208,9 @@ func (s *PostgresServer) Kill() {
 func (s *PostgresServer) Restart(settings ...string) error {
 	s.Kill()
 	s.settings = append(s.settings, settings...)
+	// The server exits until the killed one's backends have released their shared memory.
 	exited := func(err error) bool { return errors.Is(err, process.ErrExited) }
-	return wait.Retry(context.Background(), pollInterval, restartTimeout, exited, s.start)
+	return wait.Retry(context.Background(), pollInterval, startTimeout, exited, s.start)
 }
 
 // Copy kills the server, copies its files as a disk snapshot does, and starts both. With

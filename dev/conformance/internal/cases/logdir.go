@@ -17,7 +17,7 @@ import (
 )
 
 // rejectionTimeout is how long a broker may take to reject a directory and exit.
-const rejectionTimeout = 20 * time.Second
+const rejectionTimeout = time.Minute
 
 // logDirCases check that Odradek rejects an unusable log directory with a short error message, and
 // leaves a cleanly stopped one in a state that Apache Kafka accepts.

@@ -65,7 +65,7 @@ func (i *registryInstance) launch() (err error) {
 }
 
 func (i *registryInstance) await(ctx context.Context) error {
-	return i.process.Await(ctx, 50*time.Millisecond, 3*server.DefaultTimeout,
+	return i.process.Await(ctx, 50*time.Millisecond, server.DefaultTimeout,
 		func(ctx context.Context) error {
 			_, err := i.Subjects(ctx)
 			return err

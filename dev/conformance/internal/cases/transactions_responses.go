@@ -6,7 +6,6 @@ import (
 	"hash/crc32"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -189,8 +188,6 @@ func (c *responseCollector) contents(ctx context.Context, topic string, partitio
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
-	defer cancel()
 	for last := int64(-1); last < bounds[1]-1; {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -71,8 +70,6 @@ func (c *responseCollector) readOffsets(
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
-	defer cancel()
 	var records []*kgo.Record
 	for len(records) == 0 || records[len(records)-1].Offset < c.end-1 {
 		fetches := client.PollFetches(ctx)

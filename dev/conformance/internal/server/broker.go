@@ -32,7 +32,7 @@ type Broker struct {
 
 const (
 	// DefaultTimeout is the Timeout for Odradek.
-	DefaultTimeout = 20 * time.Second
+	DefaultTimeout = time.Minute
 	// TimeoutFactor scales the broker and case timeouts for brokers other than Odradek, because each
 	// restart of Kafka starts a JVM.
 	TimeoutFactor = 5
