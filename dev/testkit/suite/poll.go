@@ -7,9 +7,9 @@ import (
 	"odradek/netio/wait"
 )
 
-// WaitTimeout is the timeout for something that must happen. It only turns a hang into a failure, so
-// it leaves room for the race detector on an overloaded machine. A timeout of the product that must
-// not expire during a test is a multiple of it.
+// WaitTimeout limits the wait for something that must happen. It only turns a hang into a failure,
+// so it allows for the race detector on an overloaded machine. A timeout of the product that must
+// not expire during a test should be a multiple of it.
 const WaitTimeout = time.Minute
 
 const pollInterval = 10 * time.Millisecond
