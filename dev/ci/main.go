@@ -37,7 +37,7 @@ func main() {
 	flag.BoolVar(&o.failed, "failed", false, "skip the targets that passed in the last run")
 	flag.BoolVar(&o.list, "list", false, "print the selected targets instead of running them")
 	flag.BoolVar(&o.json, "json", false, "print the list or the results as JSON, and logs to stderr")
-	flag.DurationVar(&o.timeout, "timeout", 2*time.Hour, "the time after which a target counts as hung")
+	flag.DurationVar(&o.timeout, "timeout", 2*time.Hour, "the time after which a target is hung")
 	flag.Parse()
 	if flag.NArg() > 0 || o.foreground+o.background == "" {
 		fmt.Fprintln(os.Stderr, "ci: run a make target such as `make ci`; -h lists the flags")

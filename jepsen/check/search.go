@@ -74,8 +74,8 @@ func (s *Searched) Add(other Searched) {
 	s.Left += other.Left
 }
 
-// RunSearched is like Run, but cross-checks the verdict with a linearizability search. A search that
-// needs too many steps yields Undecided.
+// RunSearched is like Run, but cross-checks the verdict with a linearizability search. A search
+// that needs too many steps yields Undecided.
 func RunSearched(h *History, s Search) (Verdict, Searched) {
 	return s.run(views(h), Checks())
 }
