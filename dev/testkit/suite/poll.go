@@ -7,6 +7,11 @@ import (
 	"odradek/netio/wait"
 )
 
+// WaitTimeout limits the wait for something that must happen. It only turns a hang into a failure,
+// so it allows for the race detector on an overloaded machine. A timeout of the product that must
+// not expire during a test should be a multiple of it.
+const WaitTimeout = time.Minute
+
 const pollInterval = 10 * time.Millisecond
 
 // Eventually repeats check until it passes. After the timeout, it stops the test with the last
