@@ -90,8 +90,12 @@ func headerOf(records []byte) batch.Batch {
 // Begin starts a Produce request. It never blocks.
 func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	p := h.takeProduce()
-	p.ticket, p.header, p.frame = k, raw.Header, raw.Frame
-	p.responded, p.retried, p.timeQuota = false, false, raw.TimeQuota
+	p.ticket = k
+	p.header = raw.Header
+	p.frame = raw.Frame
+	p.responded = false
+	p.retried = false
+	p.timeQuota = raw.TimeQuota
 	if err := p.request.Parse(raw.Header.Version, raw.Body); err != nil {
 		h.recycleProduce(p)
 		k.Disconnect()
@@ -127,8 +131,8 @@ func (h *Handler) sendLegs(p *produce) {
 func (p *produce) collect() {
 	known := shard.Attached[*partitions.TopicRoute](&p.ticket.Session.Produced)
 	authorizes := p.handler.Node.Authorization != nil
-	forbidden := p.request.TransactionalID == nil && p.hasTransactional() ||
-		authorizes && p.deniesTransaction()
+	lacksID := p.request.TransactionalID == nil && p.hasTransactional()
+	forbidden := lacksID || (authorizes && p.deniesTransaction())
 	for t := range p.request.Topics {
 		topic := &p.request.Topics[t]
 		if len(topic.Partitions) == 0 {
@@ -163,8 +167,9 @@ func (p *produce) collect() {
 				outcome.Error = kafka.ErrInvalidTopicException
 				continue
 			}
-			e.shard, e.local = target.Shard, target.Hosted
-			e.id.Topic, e.id.Partition = route.ID, requested.Partition
+			e.shard = target.Shard
+			e.local = target.Hosted
+			e.id = kafka.TopicPartition{Topic: route.ID, Partition: requested.Partition}
 			e.pending = true
 			p.legs[e.shard].entries = append(p.legs[e.shard].entries, len(p.entries)-1)
 		}
@@ -236,7 +241,8 @@ func (p *produce) respond() {
 }
 
 func (p *produce) send(response *wire.ProduceResponse) {
-	h, header := p.handler, &p.header
+	h := p.handler
+	header := &p.header
 	p.addLeaderHints(response)
 	response.ThrottleMillis = p.ticket.Session.ThrottleMillis()
 	h.sessions.Scratch = response.AppendFrame(h.sessions.Scratch[:0], header.Version,
@@ -260,7 +266,9 @@ func (h *Handler) takeProduce() *produce {
 
 func (h *Handler) recycleProduce(p *produce) {
 	p.frame.Release()
-	p.frame, p.header, p.ticket = nil, wire.RequestHeader{}, session.Ticket{}
+	p.frame = nil
+	p.header = wire.RequestHeader{}
+	p.ticket = session.Ticket{}
 	p.resetEntries()
 	if len(h.idleProduces) < shard.PooledRequestsMax && cap(p.entries) <= shard.PooledEntriesMax {
 		h.idleProduces = append(h.idleProduces, p)
@@ -280,9 +288,8 @@ func (p *produce) resetEntries() {
 // deniesTransaction reports whether the request has transactional batches and the caller is not
 // authorized for the transactional ID.
 func (p *produce) deniesTransaction() bool {
-	s, id := p.ticket.Session, p.request.TransactionalID
-	return id != nil && p.hasTransactional() &&
-		!s.MayProduceAs(id)
+	id := p.request.TransactionalID
+	return id != nil && p.hasTransactional() && !p.ticket.Session.MayProduceAs(id)
 }
 
 // addLeaderHints adds the current leaders to a response (KIP-951).

@@ -64,7 +64,8 @@ func (h *Handler) appendBatch(hosted *partitions.Hosted, e *produceEntry,
 	}
 	b := verdict.Batch
 	// Admission precedes verification, or the transaction's marker would add the rejected producer.
-	if !h.admits(hosted, b, header.ClientID) {
+	admitted := h.admits(hosted, b, header.ClientID)
+	if !admitted {
 		h.noteRejection(hosted, b)
 		outcome.Error, outcome.ErrorMessage = kafka.ErrNotEnoughReplicas, notAdmittedMessage
 		return 0, done
@@ -73,8 +74,11 @@ func (h *Handler) appendBatch(hosted *partitions.Hosted, e *produceEntry,
 		e.keep(verdict)
 		return 0, needsCoordinator
 	}
-	if e.verification != nil && rejectByVerification(e.verification, b, header.Version, outcome) {
-		return 0, done
+	if e.verification != nil {
+		rejected := rejectByVerification(e.verification, b, header.Version, outcome)
+		if rejected {
+			return 0, done
+		}
 	}
 	appended, code, err := hosted.Append(b)
 	if err != nil {
@@ -96,7 +100,8 @@ func (h *Handler) appendBatch(hosted *partitions.Hosted, e *produceEntry,
 		h.partitions.CountAppended(hosted.Partition.Topic, b, appended)
 		hosted.Log.FlushWritten()
 	}
-	outcome.BaseOffset, outcome.LogAppendTime = appended.BaseOffset, appended.LogAppendTime
+	outcome.BaseOffset = appended.BaseOffset
+	outcome.LogAppendTime = appended.LogAppendTime
 	outcome.LogStartOffset = hosted.Log.FlushedStartOffset()
 	return appended.LastOffset + 1, done
 }
@@ -107,7 +112,8 @@ func (e *produceEntry) validate(hosted *partitions.Hosted, version int16, verdic
 	rules := &hosted.Rules
 	// A restore seals a topic with max.message.bytes=0, which must also stop a batch that has waited.
 	if e.verdict == nil || rules.MaxMessageBytes == 0 {
-		rules.Now, rules.ProduceVersion = hosted.ProduceTime(), version
+		rules.Now = hosted.ProduceTime()
+		rules.ProduceVersion = version
 		verdict.Validate(e.records, rules)
 		return
 	}

@@ -29,10 +29,13 @@ func (p *produce) leaveWindowWhenReplicated() {
 		p.leaveWindow()
 		return
 	}
-	h, session, sample := p.handler, p.ticket.Session, p.sample
+	h := p.handler
+	session := p.ticket.Session
+	sample := p.sample
 	byShard := make([][]appendedBatch, len(p.legs))
 	for i := range p.entries {
-		if e, outcome := &p.entries[i], &p.response.Partitions[i]; outcome.Error == kafka.None {
+		e, outcome := &p.entries[i], &p.response.Partitions[i]
+		if outcome.Error == kafka.None {
 			byShard[e.shard] = append(byShard[e.shard], appendedBatch{e.id, outcome.BaseOffset})
 		}
 	}
@@ -53,9 +56,11 @@ func (h *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
 	lag := kafka.Milliseconds(h.Node.Cluster.LagMs)
 	recheck := session.WindowHorizon(lag) / 2
 	for _, b := range batches {
-		hosted, end := h.partitions.Get(b.id), b.baseOffset+1
+		hosted := h.partitions.Get(b.id)
+		end := b.baseOffset + 1
 		for hosted != nil && hosted.Replicating(t.Now(), end, lag) {
-			if !errors.Is(hosted.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
+			err := hosted.AwaitAcknowledged(t, end, t.Now().Plus(recheck))
+			if !errors.Is(err, task.ErrDeadline) {
 				break
 			}
 		}

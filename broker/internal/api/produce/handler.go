@@ -9,7 +9,7 @@ import (
 	"odradek/replica/partitions"
 )
 
-// Metadata is the part of cluster.Manager that this package uses.
+// Metadata is the part of kraft.Manager that this package uses.
 type Metadata interface {
 	AwaitReceivedMetadata(t *task.Task)
 }

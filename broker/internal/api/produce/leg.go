@@ -85,7 +85,8 @@ func (leg *produceLeg) begin(h *Handler) {
 	leg.legState = legState{handler: h, waiting: 1}
 	isBehind := len(h.queues) > 0 && h.queues[leg.produce.ticket.Session] != nil
 	isRemote := h != leg.produce.handler
-	if !isBehind && !(isRemote && h.World.Loop.Overloaded()) {
+	mustQueue := isBehind || (isRemote && h.World.Loop.Overloaded())
+	if !mustQueue {
 		leg.appendInline()
 	}
 	switch {
@@ -103,7 +104,8 @@ func (leg *produceLeg) begin(h *Handler) {
 // appendInline appends entries until one must wait, or the work becomes too much for a callback.
 func (leg *produceLeg) appendInline() {
 	h := leg.handler
-	for work := 0; leg.next < len(leg.entries); {
+	work := 0
+	for leg.next < len(leg.entries) {
 		e := leg.nextEntry()
 		hosted := h.hostedOf(e)
 		if leg.next > 0 {
@@ -111,7 +113,11 @@ func (leg *produceLeg) appendInline() {
 		} else if e.isCostly(hosted, firstEntryWorkMax) {
 			return
 		}
-		if work > h.inlineWork || leg.tryAppend(hosted) != done {
+		if work > h.inlineWork {
+			return
+		}
+		reason := leg.tryAppend(hosted)
+		if reason != done {
 			return
 		}
 	}
@@ -120,7 +126,8 @@ func (leg *produceLeg) appendInline() {
 // tryAppend appends or rejects the leg's next entry, or returns why it must wait. hosted is the
 // entry's partition, or nil if that is not open. It never blocks.
 func (leg *produceLeg) tryAppend(hosted *partitions.Hosted) waitReason {
-	h, p := leg.handler, leg.produce
+	h := leg.handler
+	p := leg.produce
 	i := leg.entries[leg.next]
 	e, outcome := &p.entries[i], &p.response.Partitions[i]
 	if code, message := h.checkWritable(hosted, e.id, p.request.Acks); code != kafka.None {

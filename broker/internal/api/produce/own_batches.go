@@ -16,8 +16,10 @@ import (
 // acknowledgement.
 func (h *Handler) AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
 	timeout time.Duration) (code kafka.ErrorCode) {
-	h.shards.On(t, partitions.OwnerOf(id, h.World.Shards.Count()), "append the broker's batch",
-		func(t *task.Task, owner *Handler) { code = owner.appendOwn(t, id, b, t.Now().Plus(timeout)) })
+	shard := partitions.OwnerOf(id, h.World.Shards.Count())
+	h.shards.On(t, shard, "append the broker's batch", func(t *task.Task, owner *Handler) {
+		code = owner.appendOwn(t, id, b, t.Now().Plus(timeout))
+	})
 	return code
 }
 
@@ -26,7 +28,7 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 	api, _ := wire.Lookup(wire.KeyProduce)
 	header := wire.RequestHeader{Version: api.Max}
 	e := produceEntry{id: id, records: b}
-	for ; t.Now() < deadline; t.Yield() {
+	for t.Now() < deadline {
 		hosted := h.partitions.Get(id)
 		if hosted != nil {
 			awaitSpace(t, hosted, &e, deadline)
@@ -43,8 +45,10 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 		case reason == done:
 			return awaitReplication(t, hosted, next, deadline)
 		case reason == needsLargeWorker:
-			e.verdict = h.validateOnWorker(t, b, workerRules(hosted, api.Max, new(batch.Codecs)), nil)
+			rules := workerRules(hosted, api.Max, new(batch.Codecs))
+			e.verdict = h.validateOnWorker(t, b, rules, nil)
 		}
+		t.Yield()
 	}
 	return kafka.ErrRequestTimedOut
 }
@@ -53,7 +57,8 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 // and returns the result of the append for acks=all.
 func awaitReplication(t *task.Task, hosted *partitions.Hosted, next kafka.Offset,
 	deadline kafka.Instant) kafka.ErrorCode {
-	switch err := hosted.AwaitAcknowledged(t, next, deadline); {
+	err := hosted.AwaitAcknowledged(t, next, deadline)
+	switch {
 	case errors.Is(err, task.ErrDeadline):
 		return kafka.ErrRequestTimedOut
 	case err != nil:

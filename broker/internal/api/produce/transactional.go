@@ -62,7 +62,11 @@ func (leg *produceLeg) beginLaterVerifications(t *task.Task,
 			}
 			hosted := h.hostedOf(e)
 			code, _ := h.checkWritable(hosted, e.id, p.request.Acks)
-			if code == kafka.None && e.isUnverified(hosted, b) && h.admits(hosted, b, p.header.ClientID) {
+			if code != kafka.None || !e.isUnverified(hosted, b) {
+				continue
+			}
+			admitted := h.admits(hosted, b, p.header.ClientID)
+			if admitted {
 				e.verification = hosted.BeginVerification(tx.producer, tx.adds)
 				begun = append(begun, e.verification)
 			}

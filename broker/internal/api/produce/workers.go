@@ -64,8 +64,10 @@ func (leg *produceLeg) validateOnWorker(t *task.Task, w *worker, hosted *partiti
 // workerRules returns the rules for validating a batch of any size on a worker thread.
 func workerRules(hosted *partitions.Hosted, version int16, codecs *batch.Codecs) batch.Rules {
 	rules := hosted.Rules
-	rules.Now, rules.ProduceVersion = hosted.ProduceTime(), version
-	rules.AtOnce, rules.Codecs = false, codecs
+	rules.Now = hosted.ProduceTime()
+	rules.ProduceVersion = version
+	rules.AtOnce = false
+	rules.Codecs = codecs
 	return rules
 }
 
