@@ -4,13 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/fetchsession"
 	"odradek/broker/internal/gate"
 	"odradek/broker/internal/session"
+	"odradek/core/assert"
 	"odradek/core/base/budget"
-	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/log"
 	"odradek/core/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
@@ -33,391 +31,365 @@ import (
 // followers, v12 diverging epochs (KIP-595), v13 topic IDs (KIP-516), v15 the replica state, and
 // v16 leader hints (KIP-951).
 
-// fetch is the state of one request, on its connection's shard. Instances are pooled.
+// fetch is one request in progress, on its connection's shard. Instances are pooled.
 type fetch struct {
-	handler  *Handler
-	ticket   session.Ticket
-	raw      session.RawRequest
-	request  wire.FetchRequest
-	response wire.FetchResponse
-	splices  []wire.Splice
-	chunks   []env.Chunk
+	handler *Handler
+	state   fetchState
 
-	// limits is the template for each leg's limits, without bytesLeft. A leg is the part of the fetch
-	// that one shard serves; see fetchLeg.
-	limits       fetchLimits
-	sessionCache *fetchsession.Cache
-	session      *fetchsession.Session
-	// state is the fetch session's state. It is nil unless this is the session's latest fetch.
-	state *sessionState
-	// incremental is set if the response omits unchanged partitions.
-	incremental bool
-	entries     []fetchEntry
-	names       []fetchName
-	legs        []fetchLeg
-	pendingLegs int
-	began       kafka.Instant
-	deadline    kafka.Instant
-	timer       *task.Timer
-	bytesMax    int64
-	// waiting is set between beginWait and endWait, and woken once something has ended that wait.
-	// expired is set once the deadline has passed.
-	waiting, woken, expired bool
-	// parked is the leg that may be waiting on another shard, or nil; see park.go.
-	parked *fetchLeg
-	// rejected counts the entries that failed in fetch.route and so belong to no leg.
-	rejected int
-	// rereads counts how often fetch.shrink has had entries read again to fit the response's size
-	// limit.
-	rereads int
+	// The request, and what follows from it.
+	ticket  session.Ticket
+	raw     session.RawRequest
+	request wire.FetchRequest
+	// limits is the template for each leg's limits, without bytesLeft. bytesMax limits the records of
+	// the whole response.
+	limits   fetchLimits
+	bytesMax int64
+	session  sessionLink
+
+	// The partitions. names[i] is the client's name for entries[i].
+	entries []fetchEntry
+	names   []fetchName
+	counts  fetchCounts
 	// authorizedAt is the metadata offset at which the entries were authorized.
 	authorizedAt kafka.Offset
 
-	// requested is the number of partitions in the request. loaded is set once entries were built.
-	requested int
-	loaded    bool
-	// These fields bound the memory of the entries; see wide.go and poll_memory.go.
+	// The reads. legs is indexed by shard, and pendingLegs counts those that have not returned.
+	legs        []fetchLeg
+	pendingLegs int
+	// rereads counts the legs that were sent again to fit bytesMax; see size_limit.go.
+	rereads int
+
+	// The wait and the response.
+	poll  longPoll
+	reply reply
+
+	// The fetch's share of the shard's time and memory; see runner.go, wide.go and poll_memory.go.
+	class  task.Class
 	pass   gate.Pass
 	charge budget.Charge
-	// ownsBody is set once raw.Body is a copy, and waited once the fetch has watched its partitions.
-	ownsBody, waited bool
-	// class is the scheduling class of the fetch's tasks.
-	class task.Class
 }
 
-// fetchName identifies an entry as the client does, and links it to the fetch session.
-type fetchName struct {
-	topic     []byte
-	id        kafka.TopicID
-	partition kafka.Partition
-	member    *fetchsession.Partition
-}
+// waitReason is what a fetch needs before its next step can run.
+type waitReason uint8
 
-// fetchLeg is the part of a fetch for one shard. That shard owns the leg and its entries until it
-// returns the leg.
-type fetchLeg struct {
-	fetch   *fetch
-	shard   int
-	handler *Handler
-	entries []int
-	limits  fetchLimits
-	copies  copyBuffer
-	// checkedBytesMax is the size up to which copies takes checked records.
-	checkedBytesMax int64
-	// rereadFrom is the index of the first entry to reread with a lower size limit; see fetch.shrink.
-	// It is 0 if there is nothing to reread, because entry 0 is never reread.
-	rereadFrom int
-	// barrier is set if the leg runs even without entries; see fetch.beginBarrier.
-	barrier bool
-	// parks is set if the leg waits on its shard when its first read finds nothing.
-	parks bool
-	// asleep is set while the leg is parked and has not been woken. Only the leg's shard ever uses it.
-	asleep bool
-	// remote watches the partitions of another shard's leg while the fetch waits.
-	remote *remoteWatch
-}
-
-func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrier }
+const (
+	// proceed means that the next step can run now.
+	proceed waitReason = iota
+	// finished means that there is no next step. The fetch is back in the pool, and must not be used.
+	finished
+	// needsLegs: a leg is on another shard, or in a task; see leg.go.
+	needsLegs
+	// needsRecords: the partitions have fewer than min_bytes; see long_poll.go.
+	needsRecords
+	// needsTask: the next step is too much work for a callback; see runner.go.
+	needsTask
+	// needsPass: the entries of a wide fetch need memory, and then a task; see wide.go.
+	needsPass
+	// needsRest: a wide fetch was woken by too few bytes, and pauses; see wide.go.
+	needsRest
+)
 
 // Begin starts a Fetch request. It never blocks.
 func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	f := h.takeFetch()
-	f.ticket, f.raw = k, *raw
+	f.enter(opening)
+	f.ticket = k
+	f.raw = *raw
 	f.charge.Owner = raw.Caller.ClientID
-	f.began = h.World.Loop.Now()
-	if f.hasLargeBody() || (!k.Session.Follower && h.defers(len(raw.Body)/requestEntryBytes)) {
-		k.Session.ExemptNode(&f.raw, k.Session.Follower)
-		f.classify()
-		f.spawn(h, f.start)
-	} else {
-		f.start(nil)
+	f.poll.began = h.World.Loop.Now()
+	f.advance(f.prepareOpen())
+}
+
+// advance takes the result of a step, and runs further steps until the fetch has responded or must
+// wait. Whatever ends the wait calls advance again.
+func (f *fetch) advance(reason waitReason) {
+	for reason == proceed {
+		reason = f.step(inline{})
+	}
+	switch reason {
+	case finished:
+	case needsLegs: // the last one to return continues; see legReturned
+	case needsRecords:
+		f.wait()
+	case needsTask:
+		f.advanceInTask()
+	case needsPass:
+		f.enterGate()
+	case needsRest:
+		f.rest()
 	}
 }
 
-// start is the work of Begin. t is nil unless the request is large or deferred.
-func (f *fetch) start(t *task.Task) {
-	h, k := f.handler, f.ticket
-	if t != nil {
-		t.Pace(len(f.raw.Body) / requestEntryBytes)
+// step runs the step of the current state. Each step enters the next state, and returns what the
+// fetch needs before it can continue there. r is inline unless the step has requested a task.
+func (f *fetch) step(r runner) waitReason {
+	switch f.state {
+	case opening:
+		return f.open(r)
+	case loading, reloading:
+		return f.load(r)
+	case reading:
+		return f.startLegs()
+	case deciding:
+		return f.decide()
+	case woken:
+		return f.resume()
+	case fitting:
+		return f.fit()
+	case responding:
+		return f.respond(r)
+	case parked, recalled:
+		return f.endParking()
+	case resting:
+		return f.endRest()
+	default:
+		assert.Unreachable("a fetch runs no step while it is pooled or waiting")
+		return finished
 	}
-	if err := f.parse(t); err != nil {
-		h.recycleFetch(f)
-		k.Disconnect()
-		return
+}
+
+// prepareOpen returns what open needs: a task if the request is large, or part of a burst.
+func (f *fetch) prepareOpen() waitReason {
+	connection := f.ticket.Session
+	if !f.hasLargeBody() {
+		direct := connection.Follower || f.handler.takeDirect(f.estimateEntries())
+		if direct {
+			return proceed
+		}
 	}
-	f.requested = f.request.Entries()
-	f.deadline = f.began.Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
-	f.bytesMax = min(int64(f.request.MaxBytes), h.fetchBytesMax())
+	connection.ExemptNode(&f.raw, connection.Follower)
+	f.classify()
+	return needsTask
+}
+
+// open parses and admits the request, and finds its fetch session.
+func (f *fetch) open(r runner) waitReason {
+	r.pace(f.estimateEntries())
+	if err := f.parse(r); err != nil {
+		return f.disconnect()
+	}
+	f.counts.requested = f.request.Entries()
+	f.poll.deadline = f.poll.began.Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
+	f.bytesMax = min(int64(f.request.MaxBytes), int64(f.handler.Node.FetchMaxBytes))
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
-		f.rejectEach(t, kafka.ErrUnknownServerError) // as in Kafka
-		return
+		return f.rejectEach(r, kafka.ErrUnknownServerError) // as in Kafka
 	}
-	if !f.admit() {
-		return
+
+	admitted := f.admit()
+	if !admitted {
+		return f.rejectThrottled()
 	}
-	f.limits = fetchLimits{committed: f.request.IsolationLevel == 1,
-		follower: max(f.request.ReplicaID, kafka.NoBroker), brokerEpoch: f.request.ReplicaEpoch}
-	f.allowFollowerReads(&f.limits)
-	if code := f.openSession(t); code != kafka.None {
-		f.reject(code)
-		return
+	f.limits = fetchLimits{
+		committed:   f.request.IsolationLevel == 1,
+		follower:    max(f.request.ReplicaID, kafka.NoBroker),
+		brokerEpoch: f.request.ReplicaEpoch,
+	}
+	f.allowFollowerReads()
+
+	if code := f.openSession(r); code != kafka.None {
+		return f.reject(code)
 	}
 	f.classify()
-	f.load()
+	f.enter(loading)
+	return f.prepareLoad()
 }
 
-// reject responds with a top-level error.
-func (f *fetch) reject(code kafka.ErrorCode) {
-	f.entries, f.names = f.entries[:0], f.names[:0]
-	f.response.Reset()
-	f.response.Error = code
-	f.send(nil)
-}
-
-// rejectEach is like reject, but versions without topic IDs also get the error on each partition.
-// It does not use the fetch session.
-func (f *fetch) rejectEach(t *task.Task, code kafka.ErrorCode) {
-	if f.raw.Header.Version >= 13 {
-		f.reject(code)
-		return
+// parse decodes the request.
+func (f *fetch) parse(r runner) error {
+	f.borrowRequest()
+	if f.hasLargeBody() {
+		return f.decodeOnWorker(r)
 	}
-	f.listRequest(t)
-	for i := range f.entries {
-		f.entries[i].outcome = failedFetch(code)
-		f.entries[i].outcome.unread = true
-	}
-	f.respond(t)
-	f.response.Error = code
-	f.send(t)
+	return f.decode()
 }
 
-// route resolves and authorizes each entry, and assigns it to a leg.
-func (f *fetch) route(t *task.Task) {
+// decode parses the body in place, so the request refers to its bytes.
+func (f *fetch) decode() error {
+	if f.state == opening && f.copiesBody() {
+		f.raw.Body = slices.Clone(f.raw.Body)
+	}
+	return f.request.Parse(f.raw.Header.Version, f.raw.Body)
+}
+
+// admit applies the client's quota, and reports whether the fetch may have records; see quota.go.
+func (f *fetch) admit() bool {
+	h := f.handler
+	connection := f.ticket.Session
+	connection.ExemptNode(&f.raw, f.request.ReplicaID >= 0)
+	bucket := f.bucket()
+	if bucket == nil {
+		return true
+	}
+	f.bytesMax = min(f.bytesMax, max(1, bucket.Rate.In(h.quotas.Window.Sample())))
+	fetchedBefore := connection.NoteFetch()
+	return fetchedBefore || bucket.Debt(h.World.Loop.Now()) < session.ThrottleMin
+}
+
+// prepareLoad discards any earlier entries, and returns what load needs to build the new ones.
+func (f *fetch) prepareLoad() waitReason {
+	f.counts.expected = f.countEntries()
+	f.clearEntries()
+	if !f.handler.isWide(f.counts.expected) {
+		return proceed
+	}
+	f.pass.Release()
+	if f.isFollower() {
+		return needsTask
+	}
+	return needsPass
+}
+
+// load builds an entry for each partition to read, and divides the entries into legs.
+func (f *fetch) load(r runner) waitReason {
+	if !f.isAbandoned() {
+		f.listEntries(r)
+	}
+	rejectedBefore := f.counts.rejected
+	f.route(r)
+	if f.state == loading {
+		f.beginBarrier()
+	} else if f.counts.rejected > rejectedBefore {
+		f.poll.expire() // report a deleted topic immediately
+	}
+	f.enter(reading)
+	return proceed
+}
+
+// route assigns each entry to the leg of the shard that owns its partition, or fails it.
+func (f *fetch) route(r runner) {
+	h := f.handler
 	known := shard.Attached[*partitions.TopicRoute](&f.ticket.Session.Fetched)
-	f.rejected = 0
-	f.authorizedAt = f.handler.Image.Provenance().LastOffset
+	f.counts.rejected = 0
+	f.authorizedAt = h.Image.Provenance().LastOffset
 	for i := range f.entries {
-		pace(t)
+		r.pace(1)
 		e, name := &f.entries[i], &f.names[i]
-		route, code := f.handler.partitions.Find(known, f.raw.Header.Version, name.topic, name.id)
-		if f.handler.Node.Authorization != nil {
-			code = f.authorize(route, name.topic, code)
-		}
-		if name.member != nil && name.member.Resolve(code == kafka.None) &&
-			code == kafka.ErrUnknownTopicID {
-			// The session once knew this topic ID, so the topic has been deleted.
-			code = kafka.ErrUnknownTopicOrPartition
-		}
-		if route != nil {
-			name.topic, name.id = route.NameBytes, route.ID
-		}
-		if code == kafka.None && f.request.ReplicaID >= 0 && f.handler.Node.Cluster == nil {
-			code = kafka.ErrNotLeaderOrFollower
-		}
-		var target *partitions.PartitionRoute
-		if code == kafka.None {
-			if target = route.Partition(name.partition); target == nil {
-				code = kafka.ErrUnknownTopicOrPartition
-			}
-		}
+		target, code := f.resolve(known, name)
 		if code != kafka.None {
 			e.outcome = failedFetch(code)
 			e.outcome.unread = code != kafka.ErrNotLeaderOrFollower
 			f.shortenFollowerWait()
-			f.rejected++
+			f.counts.rejected++
 			continue
 		}
-		e.id = kafka.TopicPartition{Topic: route.ID, Partition: name.partition}
-		e.shard, e.local = target.Shard, f.handler.of(target.Hosted)
+		e.id = kafka.TopicPartition{Topic: name.id, Partition: name.partition}
+		e.shard = target.Shard
+		e.local = h.of(target.Hosted)
 		f.legs[e.shard].entries = append(f.legs[e.shard].entries, i)
 	}
 }
 
-// read starts each leg on its shard. Processing continues in legDone.
-func (f *fetch) read() {
+// resolve finds and authorizes a partition. If the topic exists, it completes name, which has only
+// the topic's name or only its ID. known caches the connection's last topic.
+func (f *fetch) resolve(known **partitions.TopicRoute,
+	name *fetchName) (*partitions.PartitionRoute, kafka.ErrorCode) {
+	h := f.handler
+	topic, code := h.partitions.Find(known, f.raw.Header.Version, name.topic, name.id)
+	if h.Node.Authorization != nil {
+		code = f.authorize(topic, name.topic, code)
+	}
+	if name.member != nil {
+		everExisted := name.member.Resolve(code == kafka.None)
+		if everExisted && code == kafka.ErrUnknownTopicID {
+			code = kafka.ErrUnknownTopicOrPartition // the topic has been deleted
+		}
+	}
+	if topic != nil {
+		name.topic, name.id = topic.NameBytes, topic.ID
+	}
+	if code != kafka.None {
+		return nil, code
+	}
+	if f.request.ReplicaID >= 0 && h.Node.Cluster == nil {
+		return nil, kafka.ErrNotLeaderOrFollower
+	}
+	target := topic.Partition(name.partition)
+	if target == nil {
+		return nil, kafka.ErrUnknownTopicOrPartition
+	}
+	return target, kafka.None
+}
+
+// startLegs has each leg read its entries, on its shard.
+func (f *fetch) startLegs() waitReason {
 	f.sendHeartbeats()
-	f.pendingLegs = 1
+	f.enter(deciding)
+	f.pendingLegs = 1 // delays the next step until every leg has been sent
 	checkedPerLeg := f.checkedPerLeg()
 	for i := range f.legs {
 		leg := &f.legs[i]
 		if !leg.isNeeded() {
 			continue
 		}
-		f.pendingLegs++
 		leg.limits = f.limits
 		leg.limits.bytesLeft = f.bytesMax
 		leg.prepareCopies()
 		leg.checkedBytesMax = checkedPerLeg
-		if i != f.handler.Index() && f.mayPark(leg) {
+		if f.mayPark(leg) {
 			f.beginParking(leg)
 		}
 		leg.dispatch()
 	}
-	f.legDone()
+	return f.countDownLegs()
 }
 
-// dispatch passes a leg to its shard.
-func (leg *fetchLeg) dispatch() {
-	h := leg.fetch.handler
-	if leg.shard == h.Index() {
-		leg.begin(h)
-		return
-	}
-	h.sendEvents(leg.shard)
-	h.World.Shards.Send(leg.shard, leg)
-}
-
-// begin reads a leg's partitions, on the shard that owns them.
-func (leg *fetchLeg) begin(h *Handler) {
-	leg.handler = h
-	if leg.isWide(h) {
-		leg.fetch.spawn(h, leg.read)
-	} else {
-		leg.read(nil)
-	}
-}
-
-// read is the work of begin. t is nil unless the leg is wide or deferred.
-func (leg *fetchLeg) read(t *task.Task) {
-	h := leg.handler
-	cold, parks := false, leg.parks
-	leg.parks = false
-	left := leg.limits
-	left.copies = &leg.copies
-	for _, i := range leg.unsettled() {
-		e := &leg.fetch.entries[i]
-		if leg.rereadFrom > 0 {
-			leg.unread(e)
-		}
-		hosted := leg.partitionOf(e)
-		if hosted == nil {
-			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
-			continue
-		}
-		e.outcome.cold = hosted.read(e, left, leg.mayBeFirst(&left))
-		if h.World.Verifies {
-			e.auditRead(hosted.Hosted, &leg.limits)
-		}
-		if e.outcome.copied != nil { // remote records; see copy.go
-			left.bytesLeft = min(left.bytesLeft, h.copiedPerLeg)
-		}
-		left.bytesLeft -= e.outcome.bytes()
-		cold = cold || e.outcome.cold != notCold
-		e.paceRead(t)
-	}
-	if cold {
-		leg.pin()
-		h.World.Loop.SpawnIn(leg.fetch.class, "cold fetch", leg.readCold)
-	} else if !parks || !leg.park() {
-		leg.finish()
-	}
-}
-
-// unsettled returns the entries to read: all of them, or those from rereadFrom on.
-func (leg *fetchLeg) unsettled() []int {
-	from, _ := slices.BinarySearch(leg.entries, leg.rereadFrom)
-	return leg.entries[from:]
-}
-
-// mayBeFirst reports whether the next records may be the first of the response, whose first batch
-// may exceed the size limits. left is what remains of the leg's limits.
-func (leg *fetchLeg) mayBeFirst(left *fetchLimits) bool {
-	return leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
-}
-
-func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
-	hosted := e.local
-	if hosted == nil {
-		hosted = leg.handler.get(e.id)
-	}
-	if hosted == nil || hosted.Retired {
-		return nil
-	}
-	return hosted
-}
-
-// finish returns the leg to the connection's shard. If the response must wait for another shard, it
-// first pins the records' files, so that retention or compaction cannot close them in the meantime.
-func (leg *fetchLeg) finish() {
-	f := leg.fetch
-	leg.rereadFrom = 0
-	if !leg.isOnlyLocalLeg() {
-		leg.pin()
-	}
-	if leg.handler == f.handler {
-		f.legDone()
-		return
-	}
-	leg.handler.sendEvents(f.handler.Index())
-	leg.handler.World.Shards.Send(f.handler.Index(), fetchLegDone{leg})
-}
-
-// isOnlyLocalLeg reports whether this is the only leg and runs on the connection's shard.
-func (leg *fetchLeg) isOnlyLocalLeg() bool {
-	for i := range leg.fetch.legs {
-		if other := &leg.fetch.legs[i]; other != leg && other.isNeeded() {
-			return false
-		}
-	}
-	return leg.handler == leg.fetch.handler
-}
-
-// pin keeps the leg's segment files open until the records are sent.
-func (leg *fetchLeg) pin() {
-	for _, i := range leg.entries {
-		leg.fetch.entries[i].outcome.pin()
-	}
-}
-
-// fetchLegDone returns a leg to the connection's shard.
-type fetchLegDone struct{ leg *fetchLeg }
-
-func (d fetchLegDone) apply(*Handler) { d.leg.fetch.legDone() }
-
-// legDone counts a finished leg. After the last one, the fetch responds or waits for records.
-func (f *fetch) legDone() {
+// countDownLegs decrements pendingLegs, and returns needsLegs until it reaches zero.
+func (f *fetch) countDownLegs() waitReason {
 	f.pendingLegs--
 	if f.pendingLegs > 0 {
-		return
+		return needsLegs
 	}
-	if f.endParking() || f.endBarrier() {
-		// Only the first read reports that a follower lacks the log start offset, so a fetch that is
-		// ready must not wait after the next one.
-		f.expired = f.expired || (f.isFollower() && f.isReady())
-		f.unpin()
-		f.readAgain()
-		return
-	}
-	if f.rereads > 0 || f.isReady() {
-		f.finish()
-		return
-	}
-	f.shortenThrottledWait()
-	if f.mayWatch() {
-		f.unpin()
-		f.pass.Release()
-		f.restAndWait()
-	} else {
-		f.ticket.Session.BackOff(min(f.deadline, f.handler.World.Loop.Now().Plus(pollBackoff)))
-		f.finish()
-	}
+	return proceed
 }
 
-// isReady reports whether to respond now.
+// legReturned is called on the connection's shard for each finished leg.
+func (f *fetch) legReturned() { f.advance(f.countDownLegs()) }
+
+// decide chooses between responding with what the legs have found, and waiting for more.
+func (f *fetch) decide() waitReason {
+	missed := f.endBarrier()
+	if missed {
+		return f.readMissed()
+	}
+	if f.isReady() {
+		f.enter(fitting)
+		return proceed
+	}
+
+	f.shortenThrottledWait()
+	hasMemory := f.chargePoll()
+	if !hasMemory {
+		f.backOff()
+		f.enter(fitting)
+		return proceed
+	}
+	f.releaseRecords()
+	f.pass.Release()
+	if f.mustRest() {
+		f.enter(resting)
+		return needsRest
+	}
+	return needsRecords
+}
+
+// isReady reports whether to respond now. If only a download from remote storage is missing, it
+// first extends the deadline.
 func (f *fetch) isReady() bool {
-	total, known := int64(0), f.session != nil && f.session.Len() > len(f.entries)
+	var available int64
+	canGrow := f.hasIdlePartitions()
 	for i := range f.entries {
 		o := &f.entries[i].outcome
 		if o.urgent() {
 			return true
 		}
-		total += o.bytesAvailable
-		known = known || !o.unread
+		available += o.bytesAvailable
+		canGrow = canGrow || !o.unread
 	}
-	if total == 0 && f.awaitsRemote() {
+	if available == 0 && f.awaitsRemote() {
+		f.extendRemoteWait()
 		return f.mustRespond()
 	}
-	return total >= f.minBytes() || !known || f.mustRespond()
+	return available >= f.minBytes() || !canGrow || f.mustRespond()
 }
 
 // minBytes returns min_bytes, capped at max_bytes. Source: Kafka, KafkaApis.handleFetchRequest.
@@ -425,49 +397,85 @@ func (f *fetch) minBytes() int64 { return min(int64(f.request.MinBytes), f.bytes
 
 // mustRespond reports whether the fetch may no longer wait for records.
 func (f *fetch) mustRespond() bool {
-	return f.expired || f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed ||
-		f.ticket.Session.IsWoken()
+	connection := f.ticket.Session
+	return f.poll.deadline <= f.handler.World.Loop.Now() || connection.Closed || connection.IsWoken()
 }
 
-// unpin releases the pinned files, and the legs' buffers.
-func (f *fetch) unpin() {
-	for i := range f.entries {
-		f.entries[i].outcome.unpin()
-		f.entries[i].outcome.buffered = nil
+// wait watches the fetch's partitions until one advances or the deadline passes; see wake. A
+// partition that has advanced since the last read wakes the fetch immediately.
+func (f *fetch) wait() {
+	f.enter(waiting)
+	f.poll.waits++
+	if f.isEmpty() {
+		f.beginWait(f.poll.deadline.Plus(emptyFetchDelay))
+	} else {
+		f.beginWait(f.poll.deadline)
 	}
 	for i := range f.legs {
-		f.handler.copyPool.take(&f.legs[i].copies)
+		f.legs[i].beginWatch()
+	}
+	if f.session.hasActivated() {
+		f.wake()
 	}
 }
 
-func (o *fetchOutcome) pin() {
-	if !o.pinned && o.records.Length > 0 && o.records.File != nil {
-		o.records.File.Pin()
-		o.pinned = true
-	}
-}
-
-func (o *fetchOutcome) unpin() {
-	if o.pinned {
-		o.pinned = false
-		o.records.File.Unpin()
-	}
-}
-
-// drop removes the records from an outcome.
-func (o *fetchOutcome) drop() {
-	o.unpin()
-	o.records, o.copied, o.buffered, o.aborted = log.Range{}, nil, nil, nil
-}
-
-func (f *fetch) clearEntries() {
-	clear(f.entries)
-	clear(f.names)
-	f.entries, f.names = f.entries[:0], f.names[:0]
+// resume ends the wait of a fetch that has been woken.
+func (f *fetch) resume() waitReason {
+	f.endWait()
 	for i := range f.legs {
-		f.legs[i].entries = f.legs[i].entries[:0]
+		f.legs[i].endWatch()
 	}
+	return f.readAgain()
 }
 
-// fetchBytesMax returns fetch.max.bytes.
-func (h *Handler) fetchBytesMax() int64 { return int64(h.Node.FetchMaxBytes) }
+// readAgain repeats the read. If idle partitions have become active, it loads the entries first.
+func (f *fetch) readAgain() waitReason {
+	f.checkContext()
+	if f.session.hasActivated() {
+		f.enter(reloading)
+		return f.prepareLoad()
+	}
+	f.enter(reading)
+	return proceed
+}
+
+// fit reduces the records to the response's size limit.
+func (f *fetch) fit() waitReason {
+	if leg := f.shrink(); leg != nil {
+		f.pendingLegs = 1 // as in startLegs
+		leg.dispatch()
+		return f.countDownLegs() // and then fit runs again
+	}
+	f.enter(responding)
+	if f.handler.isWide(len(f.entries)) {
+		f.legs[f.handler.Index()].pin() // the other legs have pinned their files
+		return needsTask
+	}
+	return proceed
+}
+
+// respond sends the response with the entries' outcomes.
+func (f *fetch) respond(r runner) waitReason {
+	if f.handler.Node.Authorization != nil {
+		f.reauthorize(r)
+	}
+	f.buildResponse(r)
+	f.subscribeIdle()
+	return f.send(r)
+}
+
+// send encodes the response around its records, gives it to the connection, and ends the fetch.
+func (f *fetch) send(r runner) waitReason {
+	h := f.handler
+	if h.Counters != nil {
+		f.count(r)
+	}
+	h.sessions.Scratch = f.encode(r)
+	f.session.leave() // leave first: responding may start the session's next request
+	f.throttle()
+	f.ticket.Respond(f.reply.splice(h.sessions.Scratch, f.entries))
+	h.sessions.TrimScratch()
+	f.releaseRecords()
+	h.recycleFetch(f)
+	return finished
+}

@@ -26,8 +26,8 @@ func TestFetchPinsFilesOnce(t *testing.T) {
 	if f.pins != 1 {
 		t.Errorf("%d pins", f.pins)
 	}
-	all.unpin()
-	all.unpin()
+	all.releaseRecords()
+	all.releaseRecords()
 	if f.pins != 0 {
 		t.Errorf("%d pins are left", f.pins)
 	}

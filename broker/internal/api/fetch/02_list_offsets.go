@@ -76,7 +76,9 @@ func (h *Handler) ListOffsets(t *task.Task,
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
 			}
-			ids, requested, results = append(ids, id), append(requested, partition), append(results, entry)
+			ids = append(ids, id)
+			requested = append(requested, partition)
+			results = append(results, entry)
 		}
 		response.Topics = append(response.Topics, result)
 	}

@@ -31,13 +31,16 @@ func (h *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 			t.Pace(1)
 			entry := &result.Partitions[i]
 			*entry = kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-			entry.Partition, entry.EndOffset = partition.Partition, int64(kafka.NoOffset)
+			entry.Partition = partition.Partition
+			entry.EndOffset = int64(kafka.NoOffset)
 			id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			if !known {
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
 			}
-			ids, requested, results = append(ids, id), append(requested, partition), append(results, entry)
+			ids = append(ids, id)
+			requested = append(requested, partition)
+			results = append(results, entry)
 		}
 	}
 	h.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids,

@@ -18,7 +18,7 @@ import (
 func (h *Handler) Audit() error {
 	for _, poll := range h.sessions.LongPolls() {
 		f := poll.(*fetch)
-		if f.woken {
+		if f.state == woken || f.state == recalled {
 			continue
 		}
 		if err := f.auditWait(); err != nil {
@@ -30,7 +30,7 @@ func (h *Handler) Audit() error {
 
 func (f *fetch) auditWait() error {
 	loop := f.handler.World.Loop
-	if loop.NextDeadline() > max(loop.Now(), f.deadline.Plus(emptyFetchDelay)) {
+	if loop.NextDeadline() > max(loop.Now(), f.poll.deadline.Plus(emptyFetchDelay)) {
 		return errors.New("no timer ends the wait")
 	}
 	for i := range f.legs {
@@ -38,24 +38,25 @@ func (f *fetch) auditWait() error {
 			return err
 		}
 	}
-	if f.state == nil || (f.parked != nil && f.state.activated) {
+	if !f.session.isLatest() || (f.state == parked && f.session.hasActivated()) {
 		return nil
 	}
 	watched := len(f.entries)
-	for _, b := range f.state.subscribers {
+	for _, b := range f.session.state.subscribers {
 		if b != nil {
 			watched += b.idle
 		}
 	}
-	if watched != f.session.Len() {
-		return fmt.Errorf("it watches %d of its session's %d partitions", watched, f.session.Len())
+	if all := f.session.joined.Len(); watched != all {
+		return fmt.Errorf("it watches %d of its session's %d partitions", watched, all)
 	}
 	return nil
 }
 
 // auditWait checks that the leg has missed no change, unless a message about it is in flight.
 func (leg *fetchLeg) auditWait() error {
-	f, owner := leg.fetch, leg.handler
+	f := leg.fetch
+	owner := leg.handler
 	if len(leg.entries) == 0 || owner == nil || owner.Stopping {
 		return nil
 	}
@@ -118,7 +119,8 @@ func (h *Handler) CheckIdle(hosted *partitions.Hosted) error {
 
 // missedChange returns why the partition must not be idle, or "".
 func (sub *subscription) missedChange(p *partitions.Hosted) string {
-	wanted, limits := &sub.wanted, &sub.subscriber.limits
+	wanted := &sub.wanted
+	limits := &sub.subscriber.limits
 	switch {
 	case p.Log.Failed() != nil || !hasRoleFor(p, limits):
 		return "the replica cannot serve it"

@@ -3,7 +3,6 @@ package fetch
 import (
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/replica/partitions"
 	"odradek/replica/replication"
@@ -28,12 +27,12 @@ func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 
 // reauthorize applies ACL changes made while the fetch waited. Otherwise a client could choose a
 // long max_wait and read records written after its access was revoked.
-func (f *fetch) reauthorize(t *task.Task) {
+func (f *fetch) reauthorize(r runner) {
 	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
 		return
 	}
 	for i := range f.entries {
-		pace(t)
+		r.pace(1)
 		e := &f.entries[i]
 		if e.id.Topic.IsZero() {
 			continue // already rejected

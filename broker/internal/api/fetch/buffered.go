@@ -74,7 +74,8 @@ func (p *copyPool) take(b *copyBuffer) {
 
 // prepareCopies readies the buffer of a leg that is about to be read.
 func (leg *fetchLeg) prepareCopies() {
-	f, limit := leg.fetch, 0
+	f := leg.fetch
+	limit := 0
 	if f.minBytes() <= bufferedMinBytesMax {
 		limit = min(f.handler.bufferedPerLeg, len(leg.entries)*bufferedEntryBytesMax)
 	}
@@ -104,7 +105,8 @@ type checkedBuffer struct {
 
 // reserve returns an empty slice with a capacity of length, or nil if that would exceed a limit.
 func (b *checkedBuffer) reserve(length int64) []byte {
-	h, copies := b.leg.handler, &b.leg.copies
+	h := b.leg.handler
+	copies := &b.leg.copies
 	from := len(copies.bytes)
 	end := from + int(length)
 	if int64(end) > b.leg.checkedBytesMax || length > h.checkedAllowance {

@@ -33,7 +33,8 @@ const (
 
 // readCold reads the leg's cold entries, and finishes the leg.
 func (leg *fetchLeg) readCold(t *task.Task) {
-	left, budget := leg.limits, leg.newCopyBudget()
+	left := leg.limits
+	budget := leg.newCopyBudget()
 	checked := checkedBuffer{leg: leg}
 	entries := leg.unsettled()
 	for n, i := range entries {
@@ -49,7 +50,7 @@ func (leg *fetchLeg) readCold(t *task.Task) {
 			budget.left -= int64(len(e.outcome.copied))
 		}
 		left.bytesLeft -= e.outcome.bytes()
-		e.paceRead(t)
+		inTask{t}.paceRead(&e.outcome)
 	}
 	checked.release()
 	leg.finish()
@@ -111,7 +112,8 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 // broker would store them, so for that it also compares the digests.
 func (p *partition) readRecords(t *task.Task, e *fetchEntry, limits *fetchLimits, upTo kafka.Offset,
 	atLeastOne bool, checked *checkedBuffer) (records log.Range, err error) {
-	replication, bytesMax := p.handler.replication, p.readLimit(e, limits)
+	replication := p.handler.replication
+	bytesMax := p.readLimit(e, limits)
 	var bytes []byte
 	switch {
 	case limits.salvages:
@@ -126,10 +128,11 @@ func (p *partition) readRecords(t *task.Task, e *fetchEntry, limits *fetchLimits
 		return records, err
 	}
 	if bytes == nil {
-		return p.load(t, e, records)
+		return p.loadRecords(t, e, records)
 	}
 	p.handler.World.Trace.Sometimes("a fetch sends the bytes that it has checked", true)
 	records.File = nil
-	e.outcome.records, e.outcome.buffered = records, bytes
+	e.outcome.records = records
+	e.outcome.buffered = bytes
 	return records, nil
 }

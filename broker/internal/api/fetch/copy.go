@@ -55,11 +55,12 @@ func (b *copyBudget) skips(leg *fetchLeg, remaining []int) bool {
 	return remaining[0] != b.extra
 }
 
-// load makes an entry's records ready to be sent: it pins and prefetches them, or copies them.
-func (p *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Range, error) {
+// loadRecords readies an entry's records to be sent: it pins and prefetches them, or copies them.
+func (p *partition) loadRecords(t *task.Task, e *fetchEntry, records log.Range) (log.Range, error) {
 	h := p.handler
 	lent := records.Lend()
-	if h.World.Trace.Sometimes("a fetch copies records to release their file", !lent); lent {
+	h.World.Trace.Sometimes("a fetch copies records to release their file", !lent)
+	if lent {
 		e.outcome.records = records
 		e.outcome.pin()
 		return records, records.Load(t)
@@ -75,8 +76,9 @@ func (p *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Ra
 	if err == nil && int64(len(copied)) < records.Length {
 		err = fmt.Errorf("%w: %s is too short", log.ErrCorrupt, records.File.Name())
 	}
-	records.File, e.outcome.copied = nil, copied
+	records.File = nil
 	e.outcome.records = records
+	e.outcome.copied = copied
 	h.copiedBytes += int64(len(copied))
 	return records, err
 }

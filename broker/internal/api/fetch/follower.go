@@ -58,7 +58,7 @@ func (p *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 // committed until the follower fetches again.
 func (f *fetch) shortenFollowerWait() {
 	if f.request.ReplicaID >= 0 && f.handler.Node.Cluster != nil {
-		f.deadline = min(f.deadline, f.handler.World.Loop.Now().Plus(replication.FetchBackoff))
+		f.poll.shorten(f.handler.World.Loop.Now().Plus(replication.FetchBackoff))
 	}
 }
 
@@ -70,7 +70,7 @@ func (f *fetch) shortenThrottledWait() {
 	}
 	for i := range f.entries {
 		if o := &f.entries[i].outcome; o.throttled {
-			f.deadline = min(f.deadline, o.retryAt)
+			f.poll.shorten(o.retryAt)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"odradek/replica/tiering"
 )
 
-// Metadata is the part of cluster.Manager that this package uses.
+// Metadata is the part of kraft.Manager that this package uses.
 type Metadata interface {
 	AwaitReceivedMetadata(t *task.Task)
 }
@@ -94,7 +94,7 @@ type Handler struct {
 	wideEntries        int
 	wideGate, hugeGate *gate.Gate
 	pollMemory         *budget.Shares
-	// directEntries counts the partitions that this turn has passed to defers.
+	// directEntries counts the partitions that this turn has passed to takeDirect.
 	directEntries int
 }
 
@@ -128,7 +128,8 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.dropSpares = ctx.World.Loop.NewTimer(func() { h.spares = spares{} })
 	h.retryWorkMax = ctx.World.Limit("work on woken fetches per turn", 1, retryWorkMax)
 	h.wideEntries = ctx.World.Limit("partitions of a fetch without a task", 1, wideEntries)
-	h.wideGate, h.hugeGate = h.newGate(), h.newGate()
+	h.wideGate = h.newGate()
+	h.hugeGate = h.newGate()
 	h.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
 		omissionsBeforeIdle)
 	h.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
@@ -148,21 +149,6 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 func (h *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, h.listOffsets)
 	session.Route(routes, h.offsetForLeaderEpoch)
-}
-
-func (h *Handler) receiveLeg(leg *fetchLeg) {
-	if leg.fetch.isFollower() || !h.defers(len(leg.entries)) {
-		h.beginRemote(leg)
-		return
-	}
-	leg.handler = h
-	leg.parks = false // a recall that arrives before the read would be lost
-	leg.fetch.spawn(h, leg.read)
-}
-
-// beginRemote reads the leg of another shard's fetch.
-func (h *Handler) beginRemote(leg *fetchLeg) {
-	h.quotas.Timed(leg.fetch.raw.TimeQuota, func() { leg.begin(h) })
 }
 
 // event is a message to another shard. Messages between two shards arrive in order.

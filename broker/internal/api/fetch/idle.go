@@ -1,12 +1,6 @@
 package fetch
 
-import (
-	"odradek/broker/fetchsession"
-	"odradek/broker/internal/session"
-	"odradek/core/base/budget"
-	"odradek/core/kafka"
-	"odradek/core/task"
-)
+import "odradek/core/kafka"
 
 // An incremental fetch routes, authorizes, reads and watches only the active partitions of its
 // session. Each idle partition has a subscription on the shard that owns it (subscription.go).
@@ -31,27 +25,6 @@ const (
 	subscriptionsMax = 8192
 )
 
-// sessionState is this package's state of a fetch session, on the connection's shard.
-type sessionState struct {
-	handler *Handler
-	context fetchContext
-	// subscribers has an element for each shard, which is nil until a partition there is idle.
-	subscribers []*subscriber
-	// fetch is the latest request while it is in progress.
-	fetch *fetch
-	// connection is the connection of the latest request, and used is when that request ended.
-	connection  *session.Session
-	used        kafka.Instant
-	charge      budget.Charge
-	application int
-	// opener is the request that created the session. It is zero once another has continued it.
-	opener session.Ticket
-	// activated is set if a partition has become active since the fetch listed its entries.
-	activated bool
-	// nextHeartbeat is the earliest time of the next heartbeat.
-	nextHeartbeat kafka.Instant
-}
-
 // fetchContext holds the inputs that affect the outcome of every partition in a session.
 type fetchContext struct {
 	limits     fetchLimits
@@ -59,29 +32,18 @@ type fetchContext struct {
 	aclVersion int
 }
 
-// joinSession makes the fetch the latest of its session. If an earlier fetch is still waiting on
-// another connection, that fetch is completed, because it would no longer be notified of changes.
-func (f *fetch) joinSession(joined *fetchsession.Session) {
-	if joined.State == nil {
-		joined.State = &sessionState{handler: f.handler, subscribers: make([]*subscriber, len(f.legs))}
-	}
-	f.session, f.state = joined, joined.State.(*sessionState)
-	if earlier := f.state.fetch; earlier != nil {
-		earlier.state = nil
-		earlier.Expire()
-	}
-	f.state.fetch = f
-	f.state.opener = session.Ticket{}
-	f.state.connection = f.ticket.Session
-}
-
-// checkContext activates all partitions if the fetchContext has changed since they became idle.
+// checkContext activates all partitions of the fetch's session, if it has one and the fetchContext
+// has changed since they became idle.
 func (f *fetch) checkContext() {
+	if !f.session.isLatest() {
+		return
+	}
+	state := f.session.state
 	now := fetchContext{f.limits, *f.ticket.Session.Caller, f.handler.currentACLVersion()}
-	if now != f.state.context {
-		f.state.context = now
-		f.session.ActivateAll()
-		clear(f.state.subscribers)
+	if now != state.context {
+		state.context = now
+		f.session.joined.ActivateAll()
+		clear(state.subscribers)
 	}
 }
 
@@ -96,32 +58,23 @@ func (h *Handler) currentACLVersion() int {
 	return h.aclVersion
 }
 
-// listActive lists the session's active partitions as the entries of the fetch.
-func (f *fetch) listActive(t *task.Task) {
-	f.checkContext()
-	f.state.activated = false
-	active := f.session.Active()
-	f.growEntries(t, len(active))
-	// Only a later fetch, which clears f.state, can change these elements during a yield.
-	for i := 0; i < len(active) && f.state != nil; i++ {
-		f.listMember(active[i])
-		pace(t)
-	}
+// hasIdlePartitions reports whether the fetch's session has partitions without an entry.
+func (f *fetch) hasIdlePartitions() bool {
+	return f.session.joined != nil && f.session.joined.Len() > len(f.entries)
 }
 
 // hasActivated reports whether the fetch lacks an entry for an active partition.
-func (f *fetch) hasActivated() bool { return f.state != nil && f.state.activated }
+func (s *sessionLink) hasActivated() bool { return s.isLatest() && s.state.activated }
 
-// readAgain repeats the read, including the partitions that have become active.
-func (f *fetch) readAgain() {
-	if f.state != nil {
-		f.checkContext()
+// readMissed discards a read during which idle partitions became active, and repeats it with them.
+func (f *fetch) readMissed() waitReason {
+	// Only the first read reports that a follower lacks the log start offset, so a fetch that is
+	// ready must not wait after the next one.
+	if f.isFollower() && f.isReady() {
+		f.poll.expire()
 	}
-	if f.hasActivated() {
-		f.load()
-		return
-	}
-	f.read()
+	f.releaseRecords()
+	return f.readAgain()
 }
 
 // beginBarrier makes a consumer's first read visit every other shard that has idle partitions of
@@ -129,10 +82,10 @@ func (f *fetch) readAgain() {
 // notifications arrive before the leg returns, so the fetch sees every record that was acknowledged
 // before the fetch began.
 func (f *fetch) beginBarrier() {
-	if f.state == nil || f.limits.follower != kafka.NoBroker {
+	if !f.session.isLatest() || f.limits.follower != kafka.NoBroker {
 		return
 	}
-	for i, b := range f.state.subscribers {
+	for i, b := range f.session.state.subscribers {
 		f.legs[i].barrier = b != nil && b.idle > 0 && i != f.handler.Index()
 	}
 }
@@ -142,7 +95,8 @@ func (f *fetch) beginBarrier() {
 func (f *fetch) endBarrier() (missed bool) {
 	for i := range f.legs {
 		if f.legs[i].barrier {
-			f.legs[i].barrier, missed = false, f.hasActivated()
+			f.legs[i].barrier = false
+			missed = f.session.hasActivated()
 			f.handler.World.Trace.Sometimes("a fetch overtakes the change of an idle partition", missed)
 		}
 	}
@@ -151,13 +105,18 @@ func (f *fetch) endBarrier() (missed bool) {
 
 // sendHeartbeats reports a follower's fetch to the shards of its idle partitions.
 func (f *fetch) sendHeartbeats() {
-	h, now := f.handler, f.handler.World.Loop.Now()
-	if f.state == nil || f.limits.follower == kafka.NoBroker || now < f.state.nextHeartbeat {
+	if !f.session.isLatest() || f.limits.follower == kafka.NoBroker {
 		return
 	}
-	for i, b := range f.state.subscribers {
+	h := f.handler
+	state := f.session.state
+	now := h.World.Loop.Now()
+	if now < state.nextHeartbeat {
+		return
+	}
+	for i, b := range state.subscribers {
 		if b != nil && b.idle > 0 {
-			f.state.nextHeartbeat = now.Plus(kafka.Milliseconds(h.Node.Cluster.LagMs) / heartbeatsPerLag)
+			state.nextHeartbeat = now.Plus(kafka.Milliseconds(h.Node.Cluster.LagMs) / heartbeatsPerLag)
 			h.post(i, heartbeat{b})
 		}
 	}
@@ -167,20 +126,21 @@ func (f *fetch) sendHeartbeats() {
 // up and omissionsBeforeIdle responses have omitted the partition. Call it after the response is
 // recorded in the session.
 func (f *fetch) subscribeIdle() {
-	h := f.handler
-	if f.state == nil || f.session.Removed() {
+	if !f.session.isLatest() || f.session.joined.Removed() {
 		return
 	}
+	h := f.handler
+	state := f.session.state
 	left := subscriptionsMax
 	for i := 0; i < len(f.entries) && left > 0; i++ {
 		e, member := &f.entries[i], f.names[i].member
 		if !e.outcome.caughtUp || member.Omissions() < h.omissionsBeforeIdle {
 			continue
 		}
-		b := f.state.subscribers[e.shard]
+		b := state.subscribers[e.shard]
 		if b == nil {
-			b = &subscriber{origin: h.Index(), owner: e.shard, limits: f.limits, state: f.state}
-			f.state.subscribers[e.shard] = b
+			b = &subscriber{origin: h.Index(), owner: e.shard, limits: f.limits, state: state}
+			state.subscribers[e.shard] = b
 		}
 		b.idle++
 		left--

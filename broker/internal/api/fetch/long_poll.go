@@ -1,10 +1,12 @@
 package fetch
 
 import (
+	"math"
 	"time"
 
 	"odradek/core/assert"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/replica"
 )
 
@@ -14,40 +16,42 @@ import (
 // the poll does. The delay adds no latency, because records wake a fetch immediately.
 const emptyFetchDelay = 5 * time.Millisecond
 
-// wait watches the fetch's partitions until one advances or the deadline passes. A partition that
-// has advanced since the last read wakes the fetch immediately.
-func (f *fetch) wait() {
-	if f.isEmpty() {
-		f.beginWait(f.deadline.Plus(emptyFetchDelay))
-	} else {
-		f.beginWait(f.deadline)
-	}
-	for i := range f.legs {
-		leg := &f.legs[i]
-		switch {
-		case len(leg.entries) == 0:
-		case i != f.handler.Index():
-			leg.watchRemote()
-		case !leg.watch(f):
-			f.wake()
-		}
-	}
-	if f.hasActivated() {
-		f.wake()
+// expired is a deadline that has passed, and that nothing postpones.
+const expired kafka.Instant = math.MinInt64
+
+// longPoll is the part of a fetch that waits for records.
+type longPoll struct {
+	// deadline is ordinarily max_wait after began, the arrival of the request.
+	began, deadline kafka.Instant
+	timer           *task.Timer
+	// waits counts the calls of fetch.wait.
+	waits int
+	// parkedLeg is set in the states parked and recalled.
+	parkedLeg *fetchLeg
+}
+
+// shorten moves the deadline to a time, if that is earlier.
+func (p *longPoll) shorten(to kafka.Instant) { p.deadline = min(p.deadline, to) }
+
+// extend moves the deadline to a time, if that is later.
+func (p *longPoll) extend(to kafka.Instant) {
+	if p.deadline != expired {
+		p.deadline = max(p.deadline, to)
 	}
 }
+
+// expire makes the fetch respond with whatever its current or next read finds.
+func (p *longPoll) expire() { p.deadline = expired }
 
 // beginWait makes the fetch expire at a time, or when its connection closes.
 func (f *fetch) beginWait(until kafka.Instant) {
 	assert.That(f.ticket.Session.LongPoll == nil, "a connection has one long poll at a time")
-	f.waiting = true
-	f.timer.Set(until)
+	f.poll.timer.Set(until)
 	f.ticket.Session.LongPoll = f
 }
 
 func (f *fetch) endWait() {
-	f.waiting, f.woken = false, false
-	f.timer.Stop()
+	f.poll.timer.Stop()
 	f.ticket.Session.LongPoll = nil
 }
 
@@ -61,13 +65,38 @@ func (f *fetch) isEmpty() bool {
 	return true
 }
 
+// beginWatch has the leg's partitions wake the fetch.
+func (leg *fetchLeg) beginWatch() {
+	if len(leg.entries) == 0 {
+		return
+	}
+	if !leg.isLocal() {
+		leg.watchRemote()
+		return
+	}
+	unchanged := leg.watch(leg.fetch)
+	if !unchanged {
+		leg.fetch.wake()
+	}
+}
+
+// endWatch undoes beginWatch.
+func (leg *fetchLeg) endWatch() {
+	if leg.remote != nil {
+		leg.unwatchRemote()
+	} else {
+		leg.unwatch()
+	}
+}
+
 // watch registers a watcher with the leg's partitions, on their shard. It returns false if one has
 // changed since the last read.
 func (leg *fetchLeg) watch(owner replica.Watcher) bool {
 	for _, i := range leg.entries {
 		e := &leg.fetch.entries[i]
 		e.watch.Owner = owner
-		if !leg.partitionOf(e).watchSince(e.outcome.mark, &e.watch, &leg.limits) {
+		unchanged := leg.partitionOf(e).watchSince(e.outcome.mark, &e.watch, &leg.limits)
+		if !unchanged {
 			return false
 		}
 	}
@@ -93,109 +122,25 @@ func (leg *fetchLeg) unwatch() {
 // Moved implements replica.Watcher.
 func (f *fetch) Moved(*replica.Watch) { f.wake() }
 
-// wake schedules a waiting fetch to read again at the end of the turn, at most once.
+// wake ends the wait of a fetch, which then reads again at the end of the turn. It does nothing if
+// the fetch does not wait, or has been woken already.
 func (f *fetch) wake() {
-	if !f.waiting || f.woken {
-		return
-	}
-	f.woken = true
-	if f.parked != nil {
-		f.handler.World.Shards.Send(f.parked.shard, recall{f.parked})
-	} else {
-		f.handler.enqueue(f, f.isFollower(), max(len(f.entries), f.requested))
+	switch f.state {
+	case waiting:
+		f.enter(woken)
+		f.handler.enqueue(f, f.isFollower(), max(len(f.entries), f.counts.requested))
+	case parked:
+		f.enter(recalled)
+		leg := f.poll.parkedLeg
+		f.handler.World.Shards.Send(leg.shard, recall{leg})
 	}
 }
 
 // Expire ends the wait and responds with the available records. It implements session.Waiter.
 func (f *fetch) Expire() {
-	f.expired = true
+	f.poll.expire()
 	f.wake()
 }
 
-// retry ends the watches of a woken fetch, and reads it again.
-func (f *fetch) retry() {
-	f.endWait()
-	for i := range f.legs {
-		if leg := &f.legs[i]; leg.remote != nil {
-			leg.unwatchRemote()
-		} else {
-			leg.unwatch()
-		}
-	}
-	f.readAgain()
-}
-
-// remoteWatch watches the partitions of a leg on another shard, until the first of them advances.
-// It has copies of what it needs, so the fetch may continue before the watch has stopped.
-type remoteWatch struct {
-	origin int
-	// fetch is used only by the origin shard, and is nil after the wait.
-	fetch *fetch
-	// Only the partitions' shard uses these fields. owner is set while the watches are registered.
-	owner      *Handler
-	limits     fetchLimits
-	partitions []watchedPartition
-}
-
-type watchedPartition struct {
-	id    kafka.TopicPartition
-	mark  kafka.Offset
-	watch replica.Watch
-}
-
-// The fetch's shard sends startWatch and stopWatch. The partitions' shard sends watchFired.
-type (
-	startWatch struct{ *remoteWatch }
-	stopWatch  struct{ *remoteWatch }
-	watchFired struct{ *remoteWatch }
-)
-
-func (leg *fetchLeg) watchRemote() {
-	f := leg.fetch
-	w := &remoteWatch{origin: f.handler.Index(), fetch: f, limits: leg.limits,
-		partitions: make([]watchedPartition, len(leg.entries))}
-	for n, i := range leg.entries {
-		w.partitions[n] = watchedPartition{id: f.entries[i].id, mark: f.entries[i].outcome.mark}
-	}
-	leg.remote = w
-	f.handler.World.Shards.Send(leg.shard, startWatch{w})
-}
-
-func (leg *fetchLeg) unwatchRemote() {
-	w := leg.remote
-	leg.remote, w.fetch = nil, nil
-	leg.fetch.handler.World.Shards.Send(leg.shard, stopWatch{w})
-}
-
-func (e startWatch) apply(h *Handler) {
-	e.owner = h
-	for i := range e.partitions {
-		p := &e.partitions[i]
-		p.watch.Owner = e.remoteWatch
-		if !h.get(p.id).watchSince(p.mark, &p.watch, &e.limits) {
-			e.Moved(nil)
-			return
-		}
-	}
-}
-
-func (e stopWatch) apply(*Handler) { e.stop() }
-
-func (e watchFired) apply(*Handler) {
-	if e.fetch != nil {
-		e.fetch.wake()
-	}
-}
-
-// Moved implements replica.Watcher.
-func (w *remoteWatch) Moved(*replica.Watch) {
-	w.owner.World.Shards.Send(w.origin, watchFired{w})
-	w.stop()
-}
-
-func (w *remoteWatch) stop() {
-	w.owner = nil
-	for i := range w.partitions {
-		w.partitions[i].watch.Unwatch()
-	}
-}
+// retry continues a woken fetch. It implements poller.
+func (f *fetch) retry() { f.advance(proceed) }

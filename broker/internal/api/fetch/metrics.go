@@ -3,22 +3,23 @@ package fetch
 import (
 	"odradek/core/kafka"
 	"odradek/core/stats"
-	"odradek/core/task"
 	"odradek/core/wire"
 )
 
 // count records the metrics for each partition of the response.
-func (f *fetch) count(t *task.Task) {
+func (f *fetch) count(r runner) {
 	if f.ticket.Session.Closed {
 		return
 	}
-	h, follower := f.handler, f.request.ReplicaID >= 0
+	h := f.handler
+	follower := f.request.ReplicaID >= 0
 	api := h.Counters.Requests.Of(wire.KeyFetch)
-	if api.CountError(f.response.Error); follower {
+	api.CountError(f.reply.response.Error)
+	if follower {
 		f.ticket.CountAsFollower()
 	}
 	for i := range f.entries {
-		pace(t)
+		r.pace(1)
 		e := &f.entries[i]
 		h.partitions.CountTraffic(e.id.Topic, stats.Fetches, 1)
 		switch {

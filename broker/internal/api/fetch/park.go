@@ -1,10 +1,6 @@
 package fetch
 
-import (
-	"slices"
-
-	"odradek/replica"
-)
+import "odradek/replica"
 
 // Each message between shards may wake a thread. If all partitions of a fetch belong to one other
 // shard, as is usual for a follower, its leg waits there until there are records. That takes two
@@ -22,55 +18,63 @@ type recall struct{ leg *fetchLeg }
 
 func (r recall) apply(*Handler) { r.leg.Moved(nil) }
 
-// mayPark reports whether a leg for another shard should wait there if it finds nothing.
+// mayPark reports whether a leg should wait on its shard if it finds nothing.
 func (f *fetch) mayPark(leg *fetchLeg) bool {
-	for i := range f.legs {
-		if other := &f.legs[i]; other.barrier || other != leg && other.isNeeded() {
-			return false
-		}
+	if leg.isLocal() || leg.barrier || !leg.isOnlyLeg() {
+		return false
 	}
-	if leg.isWide(f.handler) {
+	if f.handler.isWide(len(leg.entries)) {
 		return false // a recall that arrives while the read yields would be lost
 	}
-	return f.rejected == 0 && f.minBytes() > 0 && !f.mustRespond() && f.mayWatch()
+	return f.counts.rejected == 0 && f.minBytes() > 0 && !f.mustRespond()
 }
 
-// beginParking starts the wait of a fetch whose leg is about to be sent to its shard.
+// beginParking starts the wait of a fetch whose leg is about to be sent to its shard, if there is
+// memory for the wait.
 func (f *fetch) beginParking(leg *fetchLeg) {
-	f.parked, leg.parks = leg, true
+	hasMemory := f.chargePoll()
+	if !hasMemory {
+		return
+	}
+	f.enter(parked)
+	f.poll.parkedLeg = leg
+	leg.parks = true
 	f.pass.Release()
-	f.beginWait(f.deadline.Plus(emptyFetchDelay))
+	f.beginWait(f.poll.deadline.Plus(emptyFetchDelay))
 }
 
-// endParking is called when the legs have returned. It reports whether idle partitions became
-// active while a leg could be parked. If so, the fetch must read again.
-func (f *fetch) endParking() (missed bool) {
-	if f.parked == nil {
-		return false
-	}
-	f.parked = nil
+// endParking ends that wait when the leg has returned. The leg did not know of the idle partitions
+// that have become active since it left.
+func (f *fetch) endParking() waitReason {
+	f.enter(deciding)
+	f.poll.parkedLeg = nil
 	f.endWait()
-	if f.state != nil {
-		f.checkContext()
+	f.checkContext()
+	if f.session.hasActivated() {
+		return f.readMissed()
 	}
-	return f.hasActivated()
+	return proceed
 }
 
-// park keeps a leg on this shard if it has nothing to report, and reports whether it did. A
-// throttled leg returns, because the throttle shortens the wait; see shortenThrottledWait.
-func (leg *fetchLeg) park() bool {
-	hasResult := func(i int) bool {
+// hasResult reports whether a leg that has been read must return instead of parking. A throttled
+// leg returns, because the throttle shortens the wait; see shortenThrottledWait.
+func (leg *fetchLeg) hasResult() bool {
+	for _, i := range leg.entries {
 		o := &leg.fetch.entries[i].outcome
-		return o.urgent() || o.bytesAvailable > 0 || o.pending || o.throttled
+		if o.urgent() || o.bytesAvailable > 0 || o.pending || o.throttled {
+			return true
+		}
 	}
-	if slices.ContainsFunc(leg.entries, hasResult) {
-		return false
-	}
+	return false
+}
+
+// park keeps a leg on this shard until one of its partitions advances, or it is recalled.
+func (leg *fetchLeg) park() {
 	leg.asleep = true
-	if !leg.watch(leg) {
+	unchanged := leg.watch(leg)
+	if !unchanged {
 		leg.Moved(nil)
 	}
-	return true
 }
 
 // Moved implements replica.Watcher. It schedules a parked leg to be read at the end of the turn.
@@ -81,7 +85,7 @@ func (leg *fetchLeg) Moved(*replica.Watch) {
 	}
 }
 
-// retry reads and returns a leg that has been woken.
+// retry reads and returns a leg that has been woken. It implements poller.
 func (leg *fetchLeg) retry() {
 	leg.unwatch()
 	leg.handler.beginRemote(leg)

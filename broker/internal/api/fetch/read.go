@@ -91,7 +91,8 @@ func (o *fetchOutcome) bytes() int64 { return o.records.Length }
 // urgent reports whether to respond without waiting for more records. An unknown partition is not
 // urgent, because other partitions may still receive records.
 func (o *fetchOutcome) urgent() bool {
-	return o.code != kafka.None && !o.unread || o.diverging || o.complete || o.redirected
+	failed := o.code != kafka.None && !o.unread
+	return failed || o.diverging || o.complete || o.redirected
 }
 
 // setRecords stores the records read below upTo, and determines whether waiting could add more.
@@ -99,7 +100,9 @@ func (o *fetchOutcome) urgent() bool {
 func (o *fetchOutcome) setRecords(
 	records log.Range, upTo kafka.Offset, partitionBytesMax int, limits fetchLimits,
 ) {
-	o.records, o.bytesAvailable, o.complete = records, records.Length, false
+	o.records = records
+	o.bytesAvailable = records.Length
+	o.complete = false
 	switch {
 	case records.NextOffset >= upTo:
 	case records.Length > 0 && records.SegmentEnd < upTo,
@@ -110,11 +113,35 @@ func (o *fetchOutcome) setRecords(
 	}
 }
 
+// pin keeps the file of the records open until unpin.
+func (o *fetchOutcome) pin() {
+	if !o.pinned && o.records.Length > 0 && o.records.File != nil {
+		o.records.File.Pin()
+		o.pinned = true
+	}
+}
+
+func (o *fetchOutcome) unpin() {
+	if o.pinned {
+		o.pinned = false
+		o.records.File.Unpin()
+	}
+}
+
+// drop removes the records from an outcome.
+func (o *fetchOutcome) drop() {
+	o.unpin()
+	o.records = log.Range{}
+	o.copied = nil
+	o.buffered = nil
+	o.aborted = nil
+}
+
 // fetchLimits holds the request parameters that a leg needs.
 type fetchLimits struct {
 	// bytesLeft limits the records in the response. The first batch may exceed it (KIP-74).
 	bytesLeft int64
-	// copies is the leg's buffer. It is set only during fetchLeg.read.
+	// copies is the leg's buffer. It is set only during fetchLeg.readEntries.
 	copies    *copyBuffer
 	committed bool
 	// follower and brokerEpoch identify the fetching replica. follower is NoBroker for a consumer.
@@ -170,8 +197,14 @@ func (p *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 	}
 	e.outcome = fetchOutcome{mark: limits.mark(p), highWatermark: p.HighWatermark(),
 		lastStableOffset: p.LastStableOffset(), logStartOffset: p.Log.FlushedStartOffset()}
-	if limits.rack != "" && p.selectReadReplica(e, limits.rack) ||
-		p.divergesInGap(e, limits) || p.diverges(e) {
+	if limits.rack != "" {
+		redirected := p.selectReadReplica(e, limits.rack)
+		if redirected {
+			return false
+		}
+	}
+	diverged := p.divergesInGap(e, limits) || p.diverges(e)
+	if diverged {
 		return false
 	}
 	if e.offset < p.Log.LogStartOffset() || e.offset > p.Log.LogEndOffset() {
@@ -188,7 +221,8 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) col
 		e.outcome = fetchOutcome{}
 		return needsSalvage
 	}
-	if !p.validate(e, limits) {
+	valid := p.validate(e, limits)
+	if !valid {
 		return notCold
 	}
 	upTo := limits.end(p)
@@ -233,7 +267,8 @@ func (p *partition) readCached(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 	}
 	inFile := e.outcome.buffered == nil
 	if inFile {
-		if lent := records.Lend(); !lent {
+		lent := records.Lend()
+		if !lent {
 			return needsDescriptor
 		}
 	}
@@ -244,7 +279,8 @@ func (p *partition) readCached(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 	if inFile && !records.Resident(records.Position, records.Length, p.handler.World.Loop.Now()) {
 		return needsDisk
 	}
-	if p.mustVerify(e, limits, upTo) {
+	suspect := p.mustVerify(e, limits, upTo)
+	if suspect {
 		return needsCheck
 	}
 	if limits.committed {

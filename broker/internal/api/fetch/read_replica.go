@@ -17,7 +17,8 @@ import (
 const followerReadVersionMin = 11
 
 // allowFollowerReads sets the follower read options and the rack, if the request supports them.
-func (f *fetch) allowFollowerReads(limits *fetchLimits) {
+func (f *fetch) allowFollowerReads() {
+	limits := &f.limits
 	cluster := f.handler.Node.Cluster
 	if cluster == nil || limits.follower != kafka.NoBroker ||
 		f.raw.Header.Version < followerReadVersionMin {
@@ -25,7 +26,8 @@ func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 	}
 	limits.repairs = f.request.ReplicaID == replication.RepairReplicaID
 	limits.salvages = limits.repairs && limits.brokerEpoch >= 0 && f.ticket.Session.MayActAsNode()
-	if limits.anyReplica = true; cluster.NearbyReads {
+	limits.anyReplica = true
+	if cluster.NearbyReads {
 		limits.rack = string(f.request.RackID)
 	}
 }
@@ -33,7 +35,7 @@ func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 // serves reports whether this replica may serve the fetch. A leader always may; a follower only
 // with anyReplica, and not during a truncation.
 func (p *partition) serves(limits *fetchLimits) bool {
-	return p.Leads() || limits.anyReplica && p.Role() == replica.Follower && !p.Truncating
+	return p.Leads() || (limits.anyReplica && p.Role() == replica.Follower && !p.Truncating)
 }
 
 // selectReadReplica reports whether the leader redirects a consumer. It picks the most caught-up
@@ -41,18 +43,21 @@ func (p *partition) serves(limits *fetchLimits) bool {
 func (p *partition) selectReadReplica(e *fetchEntry, rack string) bool {
 	// The leader's rack comes from its configuration. The image may show it as fenced before the
 	// partition has a new leader, and an idle partition would miss that change.
-	if own := p.handler.Node.Rack; !p.Leads() || own != nil && *own == rack {
+	own := p.handler.Node.Rack
+	if !p.Leads() || (own != nil && *own == rack) {
 		return false
 	}
-	img, best := p.handler.Image, kafka.NoOffset
-	in := func(id kafka.BrokerID) bool {
-		b := img.Broker(id)
+	inRack := func(id kafka.BrokerID) bool {
+		b := p.handler.Image.Broker(id)
 		return b != nil && b.Active() && b.Rack != nil && *b.Rack == rack
 	}
+	best := kafka.NoOffset
 	for _, id := range p.ISR() {
 		start, end, known := p.FollowerLog(id)
-		if known && in(id) && e.offset >= start && e.offset <= end && end > best {
-			e.outcome.redirected, e.outcome.preferred, best = true, id, end
+		if known && inRack(id) && e.offset >= start && e.offset <= end && end > best {
+			e.outcome.redirected = true
+			e.outcome.preferred = id
+			best = end
 		}
 	}
 	return e.outcome.redirected

@@ -22,14 +22,17 @@ func (p *partition) readRemote(e *fetchEntry, limits fetchLimits, atLeastOne boo
 	upTo := limits.end(p)
 	r, err := p.handler.tiering.Read(p.Hosted, tiering.Query{Offset: e.offset, UpTo: upTo,
 		BytesMax: int(min(int64(e.bytesMax), limits.bytesLeft)), AtLeastOne: atLeastOne})
-	if e.outcome.pending = errors.Is(err, tiering.ErrPending); e.outcome.pending {
+	e.outcome.pending = errors.Is(err, tiering.ErrPending)
+	if e.outcome.pending {
 		return
-	} else if err != nil {
+	}
+	if err != nil {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
 	}
 	e.outcome.setRecords(r.Range, upTo, e.bytesMax, limits)
-	e.outcome.copied, e.outcome.complete = r.Copied, e.outcome.complete || r.Length > 0
+	e.outcome.copied = r.Copied
+	e.outcome.complete = e.outcome.complete || r.Length > 0
 	e.outcome.pin() // a read of the next partition may evict the file
 	for _, a := range r.Aborted {
 		if limits.committed {
@@ -47,18 +50,24 @@ func (p *partition) awaitRemote(t *task.Task, e *fetchEntry, limits fetchLimits)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
 	}
-	e.outcome.records, e.outcome.copied, e.outcome.complete = r.Range, r.Copied, true
+	e.outcome.records = r.Range
+	e.outcome.copied = r.Copied
+	e.outcome.complete = true
 }
 
-// awaitsRemote reports whether an entry waits for a download. The fetch then waits for at least
-// remote.fetch.max.wait.ms, so that a client without a wait time of its own does not spin.
+// awaitsRemote reports whether an entry waits for a download.
 func (f *fetch) awaitsRemote() bool {
 	for i := range f.entries {
 		if f.entries[i].outcome.pending {
-			wait := kafka.Milliseconds(f.handler.Node.Remote.FetchWaitMs)
-			f.deadline = max(f.deadline, f.began.Plus(wait))
 			return true
 		}
 	}
 	return false
+}
+
+// extendRemoteWait makes a fetch that awaits a download wait for at least remote.fetch.max.wait.ms,
+// so that a client without a wait time of its own does not spin.
+func (f *fetch) extendRemoteWait() {
+	wait := kafka.Milliseconds(f.handler.Node.Remote.FetchWaitMs)
+	f.poll.extend(f.poll.began.Plus(wait))
 }

@@ -15,7 +15,8 @@ import (
 // readForRepair fills an entry's outcome for a repair fetch.
 func (p *partition) readForRepair(t *task.Task, e *fetchEntry, limits fetchLimits) {
 	limits.committed = false
-	if p.validate(e, limits) && e.offset < p.Log.LogEndOffset() {
+	valid := p.validate(e, limits)
+	if valid && e.offset < p.Log.LogEndOffset() {
 		if e.offset < p.Log.LocalStartOffset() {
 			p.awaitRemote(t, e, limits)
 			return
@@ -37,7 +38,8 @@ func (p *partition) readForRepair(t *task.Task, e *fetchEntry, limits fetchLimit
 		if best := e.outcome.records; best.Length == 0 || found.BaseOffset < best.BaseOffset {
 			e.outcome.drop()
 			e.outcome = failedFetch(kafka.None)
-			e.outcome.records, e.outcome.complete = found, true
+			e.outcome.records = found
+			e.outcome.complete = true
 			e.outcome.pin()
 		}
 		_ = found.File.Close() // the file is read-only

@@ -31,32 +31,6 @@ const (
 	sweepBytes = 4 << 20
 )
 
-// createSession opens an empty session if there is a slot and memory for it.
-func (f *fetch) createSession(topicIDs bool) {
-	h, owner := f.handler, f.raw.Caller.ClientID
-	bytes := sessionBytes + int64(f.request.Entries())*memberBytes
-	// A follower never resumes a session on another connection.
-	h.followerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
-		return stateOf(other).connection.Closed
-	})
-	if !f.isFollower() && !h.admitSession(owner, bytes) {
-		return
-	}
-	now := h.World.Loop.Now()
-	created := f.sessionCache.Create(now, topicIDs, f.request.Entries(), h.sessionIDs.Uint64)
-	if created == nil {
-		return
-	}
-	if h.sessionMemory.Bytes() == 0 {
-		h.sweep.Set(now.Plus(sweepInterval))
-	}
-	f.joinSession(created)
-	f.state.opener = f.ticket
-	f.state.charge.Owner = owner
-	f.state.application = budget.Application(owner)
-	h.sessionMemory.Set(&f.state.charge, bytes)
-}
-
 // admitSession reports whether a consumer's sessions may grow. It first removes dead sessions,
 // oldest first, in proportion to the growth, and then those that other applications ignore.
 func (h *Handler) admitSession(owner string, bytes int64) bool {
@@ -65,7 +39,8 @@ func (h *Handler) admitSession(owner string, bytes int64) bool {
 		memory.Fits(owner, bytes) {
 		return true
 	}
-	before, now := memory.Bytes(), h.World.Loop.Now()
+	before := memory.Bytes()
+	now := h.World.Loop.Now()
 	h.consumerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
 		surplus := before - memory.Bytes() - bytes
 		needed := surplus < 0 || (surplus < sweepBytes && !memory.Fits(owner, bytes))
@@ -93,15 +68,20 @@ func (h *Handler) evictIgnored(owner string, bytes int64) {
 // chargeSession counts the current size of the fetch's session. It returns false if the session has
 // grown beyond the budget.
 func (f *fetch) chargeSession() bool {
-	h, charge := f.handler, &stateOf(f.session).charge
-	partitions, nameBytes := f.session.Footprint()
+	h := f.handler
+	joined := f.session.joined
+	charge := &stateOf(joined).charge
+	partitions, nameBytes := joined.Footprint()
 	bytes := int64(sessionBytes + partitions*memberBytes + nameBytes)
 	growth := bytes - charge.Bytes()
-	if growth <= 0 || f.session.Removed() {
+	if growth <= 0 || joined.Removed() {
 		return true
 	}
-	if f.incremental && !f.isFollower() && !h.admitSession(charge.Owner, growth) {
-		return false
+	if f.session.incremental && !f.isFollower() {
+		admitted := h.admitSession(charge.Owner, growth)
+		if !admitted {
+			return false
+		}
 	}
 	h.sessionMemory.Set(charge, bytes)
 	return true
@@ -113,7 +93,8 @@ func (h *Handler) sessionRemoved(s *fetchsession.Session) {
 
 // sweepSessions removes dead sessions. Its timer is armed while there is any session.
 func (h *Handler) sweepSessions() {
-	now, until := h.World.Loop.Now(), h.sessionMemory.Bytes()-sweepBytes
+	now := h.World.Loop.Now()
+	until := h.sessionMemory.Bytes() - sweepBytes
 	var kept int64
 	isDue := func(s *fetchsession.Session) bool {
 		state := stateOf(s)
@@ -143,5 +124,3 @@ func (s *sessionState) isDead(now kafka.Instant) bool {
 // isIgnored reports whether the client has sent further requests, but none in this session. Some
 // clients ask for a new session with every fetch.
 func (s *sessionState) isIgnored() bool { return s.opener.Session != nil && !s.opener.IsNewest() }
-
-func stateOf(s *fetchsession.Session) *sessionState { return s.State.(*sessionState) }

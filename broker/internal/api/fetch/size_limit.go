@@ -14,33 +14,34 @@ package fetch
 // records that do not fit are left for the next fetch.
 const rereadsMax = 16
 
-// shrink enforces the size limits. It returns true if it has started a reread, which continues in
-// legDone.
-func (f *fetch) shrink() (pending bool) {
-	left, hasRecords := f.bytesMax, false
+// shrink finds the first entry that exceeds the size limits, and returns its leg, prepared for the
+// reread. It returns nil once all records fit.
+func (f *fetch) shrink() *fetchLeg {
+	left := f.bytesMax
+	hasRecords := false
 	for i := range f.entries {
 		e := &f.entries[i]
 		if hasRecords && e.outcome.bytes() > min(left, int64(e.bytesMax)) {
 			if f.rereads < rereadsMax {
 				f.rereads++
-				f.pendingLegs = 1
 				leg := &f.legs[e.shard]
-				leg.rereadFrom, leg.limits.bytesLeft = i, left
-				leg.dispatch()
-				return true
+				leg.rereadFrom = i
+				leg.limits.bytesLeft = left
+				return leg
 			}
 			e.outcome.drop()
 		}
 		left -= e.outcome.bytes()
 		hasRecords = hasRecords || e.outcome.bytes() > 0
 	}
-	return false
+	return nil
 }
 
 // unread drops the records of an entry that is about to be reread, and refunds them to the
 // follower's throttles and to the cache of remote records.
 func (leg *fetchLeg) unread(e *fetchEntry) {
-	h, dropped := leg.handler, e.outcome.bytes()
+	h := leg.handler
+	dropped := e.outcome.bytes()
 	e.outcome.drop()
 	if p := leg.partitionOf(e); p != nil && dropped > 0 {
 		h.replication.RecordSent(p.Hosted, leg.limits.follower, -dropped)

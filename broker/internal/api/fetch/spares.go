@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"odradek/core/shard"
-	"odradek/core/task"
 	"odradek/core/wire"
 )
 
@@ -30,32 +29,20 @@ type entryList struct {
 	names   []fetchName
 }
 
-// parse decodes the request, on a worker thread if it is large and t is not nil.
-func (f *fetch) parse(t *task.Task) error {
-	if len(f.raw.Body) >= copiedBodyMin && cap(f.entries) <= wideEntries {
-		spare := &f.handler.spares.request
-		if spare.Entries() <= len(f.raw.Body)/8 { // a partition has at least 16 bytes
-			f.request, *spare = *spare, wire.FetchRequest{}
-		}
+// borrowRequest gives the spare request to a fetch that is about to parse a body of similar size.
+func (f *fetch) borrowRequest() {
+	if len(f.raw.Body) < copiedBodyMin || cap(f.entries) > wideEntries {
+		return
 	}
-	if t == nil || !f.hasLargeBody() {
-		return f.decode()
+	s := &f.handler.spares
+	if s.request.Entries() <= len(f.raw.Body)/8 { // a partition has at least 16 bytes
+		f.request = s.request
+		s.request = wire.FetchRequest{}
 	}
-	var err error
-	f.handler.World.OnWorker(t, func() { err = f.decode() })
-	return err
-}
-
-func (f *fetch) decode() error {
-	if len(f.raw.Body) >= copiedBodyMin && !f.ownsBody {
-		f.raw.Body = slices.Clone(f.raw.Body)
-		f.ownsBody = true
-	}
-	return f.request.Parse(f.raw.Header.Version, f.raw.Body)
 }
 
 // growEntries makes room in a fetch without entries.
-func (f *fetch) growEntries(t *task.Task, count int) {
+func (f *fetch) growEntries(r runner, count int) {
 	if count <= cap(f.entries) {
 		return
 	}
@@ -67,22 +54,24 @@ func (f *fetch) growEntries(t *task.Task, count int) {
 			return
 		}
 	}
-	f.names = reserve(t, f.handler, f.names, count)
-	f.entries = reserve(t, f.handler, f.entries, count)
+	f.names = reserve(r, f.handler, f.names, count)
+	f.entries = reserve(r, f.handler, f.entries, count)
 }
 
 // borrowResponse gives the spare response to a fetch that will not be pooled.
 func (f *fetch) borrowResponse() {
 	if cap(f.entries) > shard.PooledEntriesMax {
-		spare := &f.handler.spares.response
-		f.response, *spare = *spare, wire.FetchResponse{}
+		s := &f.handler.spares
+		f.reply.response = s.response
+		s.response = wire.FetchResponse{}
 	}
 }
 
 // donate keeps the large buffers of a fetch without entries, which must not use them again.
 func (f *fetch) donate() {
-	h, s := f.handler, &f.handler.spares
-	if max(f.requested, cap(f.entries)) <= wideEntries {
+	h := f.handler
+	s := &h.spares
+	if max(f.counts.requested, cap(f.entries)) <= wideEntries {
 		return
 	}
 	h.dropSpares.Set(h.World.Loop.Now().Plus(spareLifetime))
@@ -92,8 +81,8 @@ func (f *fetch) donate() {
 	if cap(f.entries) <= wideEntries {
 		return
 	}
-	if len(f.response.Topics) > 0 {
-		s.response = f.response
+	if len(f.reply.response.Topics) > 0 {
+		s.response = f.reply.response
 	}
 	if cap(f.entries)*entryBytes > h.MemoryShare(gateDivisor, gateBytes) {
 		s.lists = nil // a fetch of this size runs alone

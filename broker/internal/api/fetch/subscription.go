@@ -69,7 +69,8 @@ func (h *Handler) sendEvents(shard int) {
 func (e subscribe) apply(h *Handler) {
 	p := h.get(e.id)
 	stale := p == nil || p.isChanging() || !p.isIdleFor(e.subscription)
-	if h.World.Trace.Sometimes("a partition changes before its subscription", stale); stale {
+	h.World.Trace.Sometimes("a partition changes before its subscription", stale)
+	if stale {
 		h.post(e.subscriber.origin, changed(e))
 		return
 	}
@@ -80,7 +81,8 @@ func (e subscribe) apply(h *Handler) {
 			p.unwatchLog = p.Log.OnFlushed(func() { p.Moved(nil) })
 		}
 	}
-	e.hosted, e.index = p, len(p.subscriptions)
+	e.hosted = p
+	e.index = len(p.subscriptions)
 	p.subscriptions = append(p.subscriptions, e.subscription)
 }
 
@@ -130,7 +132,8 @@ func (p *partition) removeSubscription(sub *subscription) {
 	last := len(p.subscriptions) - 1
 	p.subscriptions[last].index = sub.index
 	p.subscriptions[sub.index] = p.subscriptions[last]
-	p.subscriptions, sub.hosted = slices.Delete(p.subscriptions, last, last+1), nil
+	p.subscriptions = slices.Delete(p.subscriptions, last, last+1)
+	sub.hosted = nil
 	if last > 0 {
 		return
 	}
@@ -160,12 +163,21 @@ func (p *partition) isCaughtUp(offset kafka.Offset, limits *fetchLimits) bool {
 // isIdleFor reports whether the partition may be idle for sub: a read would return nothing new to
 // the reader, and would not change the leader's record of a follower's progress.
 func (p *partition) isIdleFor(sub *subscription) bool {
-	e, limits := newEntry(sub.wanted), sub.subscriber.limits
-	if p.Retired || !p.validate(&e, limits) || !p.isCaughtUp(e.offset, &limits) ||
-		e.outcome.highWatermark != sub.highWatermark || e.outcome.logStartOffset != sub.logStartOffset {
+	if p.Retired {
 		return false
 	}
+	e := newEntry(sub.wanted)
+	limits := sub.subscriber.limits
+	valid := p.validate(&e, limits)
+	if !valid || !p.isCaughtUp(e.offset, &limits) {
+		return false
+	}
+	if e.outcome.highWatermark != sub.highWatermark || e.outcome.logStartOffset != sub.logStartOffset {
+		return false
+	}
+	if limits.follower == kafka.NoBroker {
+		return true
+	}
 	start, end, _ := p.FollowerLog(limits.follower)
-	return limits.follower == kafka.NoBroker ||
-		p.HasFetched(limits.follower, limits.brokerEpoch) && start == e.logStart && end == e.offset
+	return p.HasFetched(limits.follower, limits.brokerEpoch) && start == e.logStart && end == e.offset
 }

@@ -41,14 +41,17 @@ func (p *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 		return false
 	}
 	follows := limits.follower != kafka.NoBroker
-	if limits.repairs || follows && !slices.Contains(p.ISR(), limits.follower) {
+	if limits.repairs || (follows && !slices.Contains(p.ISR(), limits.follower)) {
 		return true
 	}
-	next, now := e.outcome.records.NextOffset, p.handler.World.Loop.Now()
-	if p.Log.NoteRead(e.offset, next, now) {
+	next := e.outcome.records.NextOffset
+	now := p.handler.World.Loop.Now()
+	mayBeFromDisk := p.Log.NoteRead(e.offset, next, now)
+	if mayBeFromDisk {
 		return true
 	}
-	read := lastRead{limits.follower, !follows && next < upTo, e.offset, now.Plus(rereadAfter)}
+	read := lastRead{reader: limits.follower, lags: !follows && next < upTo, offset: e.offset,
+		verifyAt: now.Plus(rereadAfter)}
 	return p.isRepeated(read, now)
 }
 

@@ -32,13 +32,15 @@ type wokenPoll struct {
 
 // enqueue schedules a retry for the end of this turn or a later one.
 func (h *Handler) enqueue(p poller, follower bool, entries int) {
-	queue, work := broadQueue, entries+responseWork
+	queue := broadQueue
+	work := entries + responseWork
 	switch {
 	case follower:
-		queue, work = followerQueue, 0
+		queue = followerQueue
+		work = 0
 	case h.isHuge(entries):
 		queue = hugeQueue
-	case entries > h.wideEntries:
+	case h.isWide(entries):
 		queue = wideQueue
 	case entries <= narrowEntries:
 		queue = narrowQueue
