@@ -31,6 +31,12 @@
 //   - [odradek/connect/postgres] captures changes from PostgreSQL, and writes to its tables.
 //   - [odradek/connect/s3] archives topics in an S3-compatible store.
 //
+// # Experiments with the protocol
+//
+//   - [odradek/lab/protocols] defines a variant of the replication protocol.
+//   - [odradek/core/variant] declares the rules that a variant can replace, and their inputs.
+//   - [odradek/cmd/labcmd] plays and sweeps scenarios with a program's own variants.
+//
 // # Other packages
 //
 // Only the packages above stay compatible between releases. The others can change at any time.

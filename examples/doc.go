@@ -15,9 +15,10 @@
 //	aggregation  aggregates records
 //	ci           runs such a test in pytest and in GitHub Actions
 //
-// Files for the laboratory:
+// For the laboratory:
 //
 //	scenarios    scenarios to play and to sweep
 //	variants     scenarios that compare protocols
+//	twocopies    a program with a protocol of its own
 //	histories    a history to check
 package examples

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/scenarios"
 	"odradek/cmd/internal/serve"
 	"odradek/cmd/odradek/internal/bench"
 	"odradek/cmd/odradek/internal/cluster"
@@ -113,12 +114,18 @@ func addCommands(root *cobra.Command, c *cli.Console) {
 		inGroup(groupInside, storage.RemoteCommand(c)),
 		inGroup(groupInside, storage.DumpCommand(c)),
 		inGroup(groupInside, learn.Command(c)),
-		inGroup(groupInside,
-			sim.Command(c, simlab.PlayCommand(c), simlab.SweepCommand(c), simlab.ServeCommand(c))),
+		inGroup(groupInside, simCommand(c)),
 		inGroup(groupInside, jepsen.Command(c)),
 		inGroup(groupInside, bench.Command(c)),
 		inGroup(groupInside, versionCommand(c)),
 	)
+}
+
+// simCommand returns `odradek sim`, with the subcommands that package sim must not import.
+func simCommand(c *cli.Console) *cobra.Command {
+	program := scenarios.Program{Command: "odradek sim"}
+	return sim.Command(c,
+		scenarios.PlayCommand(c, program), scenarios.SweepCommand(c, program), simlab.ServeCommand(c))
 }
 
 func inGroup(id string, command *cobra.Command) *cobra.Command {

@@ -29,6 +29,8 @@ type inputs struct {
 const (
 	binaryDir   = "cmd/odradek"
 	commandsDir = binaryDir + "/internal/"
+	// scenariosDir has the commands sim play and sim sweep.
+	scenariosDir = "cmd/internal/scenarios"
 )
 
 // targetInputs describes the targets of `make affected`. One that is missing runs after any change.
@@ -39,15 +41,16 @@ var targetInputs = map[string]inputs{
 	"conformance": {servers: true, programs: []string{"dev/conformance"}},
 	"browser": {servers: true,
 		programs: []string{commandsDir + "sim", commandsDir + "simlab", commandsDir + "learn",
-			"dev/browser/populate"},
+			scenariosDir, "dev/browser/populate"},
 		files: []string{"dev/browser", "dev/package.json", "dev/package-lock.json",
 			"docs/internals/simulation.md", "examples/scenarios/stale-leader.scenario",
 			"docs/guides/console.md"}},
-	"browser-site": {programs: []string{commandsDir + "simlab", commandsDir + "learn"},
+	"browser-site": {programs: []string{commandsDir + "simlab", commandsDir + "learn", scenariosDir},
 		files: []string{"dev/browser", "lab/playground", "dev/package.json",
 			"dev/package-lock.json"}},
-	"deploy":         {servers: true, tests: []string{"deploy"}},
-	"embedding":      {tests: []string{"node", "examples/wordcount"}},
+	"deploy": {servers: true, tests: []string{"deploy"}},
+	"embedding": {tests: []string{"node", "examples/wordcount", "examples/twocopies", scenariosDir},
+		files: []string{"docs/lab/your-own-rule.md", "examples/variants"}},
 	"portable-tests": {tests: []string{"netio", "diskio", "node"}, files: []string{"dev/tools.mod"}},
 	"connectors": {servers: true,
 		tests: []string{"connect/postgres", "connect/s3", "connect/file", "netio/objectstore",
@@ -127,7 +130,7 @@ func (i *impact) affectsServers() bool {
 	}
 	return slices.ContainsFunc(binary.code.packages, func(dir string) bool {
 		return i.code[dir] && !under(dir, commandsDir+"sim", commandsDir+"simlab", commandsDir+"learn",
-			commandsDir+"bench")
+			commandsDir+"bench", scenariosDir)
 	})
 }
 

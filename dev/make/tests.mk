@@ -73,6 +73,7 @@ fuzz:
 		$(GO) test -run '^$$' -fuzz "^$${func#func }$$" -fuzztime $(FUZZTIME) ./$$(dirname $$file) || exit 1; \
 	done
 
-# Builds and tests the modules of docs/guides/embedding.md and docs/guides/streams.md outside the checkout.
+# Builds and runs the modules of docs/guides/embedding.md, docs/guides/streams.md and
+# docs/lab/your-own-rule.md outside the checkout.
 embedding:
-	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
+	$(GO) test ./node ./cmd/internal/scenarios -count 1 -run '^TestDocumented.*Module$$' -external-module

@@ -45,7 +45,7 @@ var layers = []layer{
 	// Programs.
 	{"cmd", "core controller broker netio diskio client node schema streams connect jepsen sim lab"},
 	{"dev", "core netio diskio client node schema streams jepsen sim lab"},
-	{"examples", "node streams connect"},
+	{"examples", "node streams connect core/variant lab/protocols cmd/labcmd"},
 	{"deploy", ""},
 }
 

@@ -27,7 +27,7 @@ const (
 	// Failed means that an expectation failed, a wait timed out, or a fault or rule had no effect.
 	Failed Outcome = "failed"
 	// Invalid means that a step was impossible when its turn came, that the run exceeded a bound, or
-	// that a variant of the protocol caused a panic.
+	// that a variant of the protocol has a faulty rule or caused a panic.
 	Invalid Outcome = "invalid"
 	// Bug means that Odradek panicked or violated one of its invariants.
 	Bug         Outcome = "bug"

@@ -105,8 +105,8 @@ func (r *run) stop(line int, err error) {
 		return
 	}
 	if failure, ok := errors.AsType[*sim.Failure](err); ok && r.stage.Protocol != nil {
-		err = fmt.Errorf("the variant %s has stopped the run, because a rule panicked or broke an "+
-			"assumption of the broker: %v\n%s", r.stage.Protocol.Name, err, failure.Detail)
+		err = fmt.Errorf("the variant %s has stopped the run, because it broke an assumption "+
+			"of the broker: %v\n%s", r.stage.Protocol.Name, err, failure.Detail)
 	}
 	r.err = &scenario.Error{File: r.file.Name, Line: line, Err: err}
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/core/kafka"
 	"odradek/core/variant"
 	"odradek/dev/testkit/suite"
 	"odradek/lab/player"
@@ -81,12 +80,84 @@ func TestAConditionOnANameThatCannotOccurIsUnknown(t *testing.T) {
 	}
 }
 
-func TestThePanicOfARuleIsNoBugInTheBroker(t *testing.T) {
-	file := parse(t, "variant majority\ntopic t\nproducer p\nproduce p t a")
-	file.Scope.Protocol.Commit = func(p variant.Progress) kafka.Offset { return p.Replicas[9].Flushed }
-	result, err := player.Play(t.Context(), file, player.Options{})
-	if result.Outcome != player.Invalid || player.IsBug(err) ||
-		!strings.Contains(err.Error(), "variants_test.go") {
-		t.Errorf("%s: %v", result.Outcome, err)
+// withRules parses a scenario under a variant "own", which replaces some rules of a base.
+func withRules(text, base string, apply func(*protocols.Protocol)) *scenario.File {
+	own := protocols.Variant{Name: "own", Base: base, Apply: apply}
+	return suite.Must(scenario.Parse("test", text, []string{"variant=own"}, own))
+}
+
+// failover uses each of the rules.
+const failover = `nodes 3 controllers=1
+topic t
+producer p
+produce p t a
+stop broker-1
+wait leader t-0 != broker-1
+produce p t b
+expect lost == 0`
+
+func TestAFaultyRuleStopsTheRun(t *testing.T) {
+	calls := 0
+	for want, rules := range map[string]variant.Rules{
+		`Commit panicked: .*index out of range.*\n +at variants_test.go:\d+\n +input: {EpochStart:0`: {
+			Commit: func(p variant.Progress) variant.Offset { return p.Replicas[9].Flushed },
+		},
+		`Commit panicked: .*at least 1\n +at majority.go:\d+, called from variants_test.go`: {
+			Commit: func(p variant.Progress) variant.Offset { return protocols.FlushedBy(0, p) },
+		},
+		`Commit returned 1, which no replica has flushed; return at most 0`: {
+			Commit: func(p variant.Progress) variant.Offset { return p.Replicas[0].Flushed + 1 },
+		},
+		`Follow returned 1, which is outside the log.*\n +input: {highWatermark:0 logEnd:0}`: {
+			Follow: func(_, logEnd variant.Offset) variant.Offset { return logEnd + 1 },
+		},
+		`Match returned -1, which is outside the log`: {
+			Match: func(variant.Fetch) variant.Offset { return variant.NoOffset },
+		},
+		`Elect returned 4, which is no candidate's ID.*\n +input: \[{ID:1 `: {
+			Elect: func(all []variant.Candidate) variant.BrokerID {
+				all[0].ID = 4
+				return 4
+			},
+		},
+		`Elect returned 2 and then 3 for the same input`: {
+			Elect: func(all []variant.Candidate) variant.BrokerID {
+				calls++
+				return all[calls%len(all)].ID
+			},
+		},
+	} {
+		file := withRules(failover, "", func(p *protocols.Protocol) { p.Rules = rules })
+		result, err := player.Play(t.Context(), file, player.Options{})
+		if result.Outcome != player.Invalid || player.IsBug(err) ||
+			!regexp.MustCompile("variant own: "+want).MatchString(err.Error()) {
+			t.Errorf("%s: %v\nwant %s", result.Outcome, err, want)
+		}
+	}
+}
+
+func TestAVariantCallsTheRulesOfItsBase(t *testing.T) {
+	var elected variant.BrokerID
+	file := withRules(failover+"\nexpect leader t-0 == broker-3", "majority",
+		func(p *protocols.Protocol) {
+			longestLog := p.Elect
+			p.Elect = func(all []variant.Candidate) variant.BrokerID {
+				slices.Reverse(all) // the last of equal logs wins
+				elected = longestLog(all)
+				return elected
+			}
+		})
+	result := suite.Must(player.Play(t.Context(), file, player.Options{}))
+	if result.Outcome != player.Passed || elected != 3 || len(result.Violated) > 0 {
+		t.Errorf("elected %d in\n%s", elected, storyOf(result))
+	}
+}
+
+func TestFlushedBy(t *testing.T) {
+	progress := variant.Progress{Replicas: []variant.Replica{{Flushed: 5}, {Flushed: 2}, {Flushed: 7}}}
+	for count, want := range map[int]variant.Offset{1: 7, 2: 5, 3: 2, 4: 2} {
+		if got := protocols.FlushedBy(count, progress); got != want {
+			t.Errorf("%d replicas have flushed %d, want %d", count, got, want)
+		}
 	}
 }

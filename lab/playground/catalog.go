@@ -23,7 +23,7 @@ type catalog struct {
 	// Examples starts with the scenario of a new tab.
 	Examples []example `json:"examples"`
 	// Variants starts with the broker's own protocol.
-	Variants []protocols.Variant `json:"variants"`
+	Variants []variant `json:"variants"`
 	// Lessons have HTML instead of Markdown.
 	Lessons []course.Lesson `json:"lessons"`
 }
@@ -50,6 +50,11 @@ type optionHelp struct {
 	Summary string `json:"summary"`
 }
 
+type variant struct {
+	Name    string `json:"name"`
+	Summary string `json:"summary"`
+}
+
 type example struct {
 	Name    string `json:"name"`
 	Title   string `json:"title"`
@@ -61,9 +66,16 @@ func newCatalog() *catalog {
 	return &catalog{
 		Help:     helpSections(),
 		Examples: examples(),
-		Variants: protocols.All(),
+		Variants: variants(),
 		Lessons:  renderedLessons(),
 	}
+}
+
+func variants() (all []variant) {
+	for _, v := range protocols.All() {
+		all = append(all, variant{Name: v.Name, Summary: v.Summary})
+	}
+	return all
 }
 
 func helpSections() (sections []helpSection) {

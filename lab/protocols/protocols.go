@@ -1,88 +1,67 @@
 package protocols
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"odradek/core/metadata/config"
-	"odradek/core/variant"
-)
+import "odradek/core/variant"
 
 // Default is the name of the protocol that the broker implements.
 const Default = "kafka-4"
 
 // Protocol is how a run differs from Default.
 type Protocol struct {
-	// Name is as the scenario gives it.
-	Name string
 	variant.Rules
-	// Settings precede the scenario's own broker settings.
-	Settings []config.Entry
+	// Settings are broker settings that come with the protocol, each as NAME=VALUE. A scenario's own
+	// settings take precedence.
+	Settings []string
 	// NoEpochBump makes producers use the transaction requests from before KIP-890.
 	NoEpochBump bool
-	// Waived lists the invariants that the protocol does not claim. They are not reported.
+	// Waived lists the invariants that the protocol does not claim, such as "I-StrongISR". They are
+	// not reported. docs/reference/simulation-rules.md describes them.
 	Waived []string
-}
-
-// Has reports whether a protocol, which is nil for Default, includes the variant with this name.
-func (p *Protocol) Has(name string) bool {
-	if p == nil {
-		return name == Default
-	}
-	return slices.Contains(strings.Split(p.Name, "+"), name)
 }
 
 // Variant is a named change of the protocol.
 type Variant struct {
-	Name    string `json:"name"`
-	Summary string `json:"summary"`
-	apply   func(*Protocol)
+	// Name selects the variant. It has up to 40 ASCII letters, digits, dots, hyphens and underscores,
+	// and starts with a letter or a digit. Names joined by "+" apply their variants in that order.
+	Name string
+	// Summary is an optional line for the lists of variants.
+	Summary string
+	// Base, if set, names the variants to apply first, joined by "+". Each is built in, or is listed
+	// before this one.
+	Base string
+	// Apply makes the change. The runs of all seeds share the rules that it sets.
+	Apply func(*Protocol)
 }
 
-// All lists the variants.
+// All lists the built-in variants. The first is Default, which has no Apply.
 func All() []Variant {
-	return []Variant{
-		{Default, "the broker's own rules", nil},
-		{"truncate-to-hw", "followers truncate to their high watermark (before KIP-101)",
-			truncateToHighWatermark},
-		{"truncate-once", "followers trust the leader's end of an epoch (before KIP-279)", truncateOnce},
-		{"no-elr", "no ELR, and no detection of unclean restarts (before KIP-966)", noELR},
-		{"no-epoch-bump", "transactions share a producer epoch (before KIP-890)", noEpochBump},
-		{"no-verification", "no-epoch-bump, and leaders do not verify transactions (Kafka 3.5)",
-			noVerification},
-		{"no-pre-vote", "voters start elections without a pre-vote (before KIP-996)", noPreVote},
-		{"majority", "a majority commits, and the longest log is elected, as in Raft", majority},
-		{"majority-any-epoch", "majority, with the mistake of Raft's figure 8", majorityAnyEpoch},
-		{"majority-ack-only", "a majority commits, but any ISR member is elected", majorityAckOnly},
-	}
-}
-
-// Find returns the protocol with the given variants, whose names are joined by "+". It returns nil
-// for Default.
-func Find(names string) (*Protocol, error) {
-	if names == Default {
-		return nil, nil
-	}
-	all := All()
-	p := &Protocol{Name: names}
-	for name := range strings.SplitSeq(names, "+") {
-		i := slices.IndexFunc(all, func(v Variant) bool { return v.Name == name })
-		if i < 0 {
-			return nil, fmt.Errorf("unknown variant %.40q; the variants are:%s", name, describe(all))
-		}
-		if name == Default {
-			return nil, fmt.Errorf("%s cannot be combined with a variant; remove it", Default)
-		}
-		all[i].apply(p)
-	}
-	return p, nil
-}
-
-func describe(all []Variant) string {
-	var text strings.Builder
-	for _, v := range all {
-		fmt.Fprintf(&text, "\n  %-19s %s", v.Name, v.Summary)
-	}
-	return text.String()
+	return []Variant{{
+		Name: Default, Summary: "the broker's own rules",
+	}, {
+		Name: "truncate-to-hw", Apply: truncateToHighWatermark,
+		Summary: "followers truncate to their high watermark (before KIP-101)",
+	}, {
+		Name: "truncate-once", Apply: truncateOnce,
+		Summary: "followers trust the leader's end of an epoch (before KIP-279)",
+	}, {
+		Name: "no-elr", Apply: noELR,
+		Summary: "no ELR, and no detection of unclean restarts (before KIP-966)",
+	}, {
+		Name: "no-epoch-bump", Apply: noEpochBump,
+		Summary: "transactions share a producer epoch (before KIP-890)",
+	}, {
+		Name: "no-verification", Apply: noVerification,
+		Summary: "no-epoch-bump, and leaders do not verify transactions (Kafka 3.5)",
+	}, {
+		Name: "no-pre-vote", Apply: noPreVote,
+		Summary: "voters start elections without a pre-vote (before KIP-996)",
+	}, {
+		Name: "majority", Apply: majority,
+		Summary: "a majority commits, and the longest log is elected, as in Raft",
+	}, {
+		Name: "majority-any-epoch", Apply: majorityAnyEpoch,
+		Summary: "majority, with the mistake of Raft's figure 8",
+	}, {
+		Name: "majority-ack-only", Apply: majorityAckOnly,
+		Summary: "a majority commits, but any ISR member is elected",
+	}}
 }

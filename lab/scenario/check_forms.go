@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"odradek/core/base/lexer"
-	"odradek/lab/protocols"
 )
 
 // ErrTooLong means that a scenario exceeds TimeMax.
@@ -111,11 +110,11 @@ func (p *parser) parseExpect(s *Statement, words []lexer.Word) error {
 	return p.parseCheck(s, words)
 }
 
-func parseVariant(text string, _ *Scope) (string, error) {
+func parseVariant(text string, scope *Scope) (string, error) {
 	if strings.Contains(text, "+") {
 		return "", errors.New("name single variants, separated by commas")
 	}
-	_, err := protocols.Find(text)
+	_, err := findProtocol(text, scope.variants)
 	return text, err
 }
 

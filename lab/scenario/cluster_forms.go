@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"odradek/core/base/lexer"
-	"odradek/lab/protocols"
 )
 
 func clusterStatements() []*Form {
@@ -88,7 +87,7 @@ func declareOnce(s *Statement, scope *Scope) error {
 }
 
 func declareVariant(s *Statement, scope *Scope) (err error) {
-	scope.Protocol, err = protocols.Find(s.Get("name"))
+	scope.Protocol, err = findProtocol(s.Get("name"), scope.variants)
 	if err != nil || s.Line == 0 {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/base/readable"
 	"odradek/core/metadata/config"
+	"odradek/lab/protocols"
 )
 
 // File is a valid scenario.
@@ -43,10 +44,10 @@ func (e *Error) Error() string {
 // Unwrap returns the problem without its position.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Parse reads a scenario. name is only for messages. Each override is NAME=VALUE. The error is an
-// *Error.
-func Parse(name, text string, overrides []string) (*File, error) {
-	f := &File{Name: name, Overrides: slices.Clone(overrides), Seed: 1, Scope: newScope()}
+// Parse reads a scenario. name is only for messages. Each override is NAME=VALUE. The file can
+// also name the variants in own, which must have passed CheckVariants. The error is an *Error.
+func Parse(name, text string, overrides []string, own ...protocols.Variant) (*File, error) {
+	f := &File{Name: name, Overrides: slices.Clone(overrides), Seed: 1, Scope: newScope(own)}
 	if line, err := f.parse(text); err != nil {
 		return nil, &Error{File: name, Line: line, Err: err}
 	}

@@ -38,7 +38,7 @@ type Scope struct {
 	// Settings are the broker settings. A later one replaces an earlier one.
 	Settings []Setting
 	// Protocol is nil for the broker's own.
-	Protocol *protocols.Protocol
+	Protocol *Protocol
 	// Measures has the names that as= has given to values, in order.
 	Measures []Measure
 	// Loops has the lines of the do statements that await their repeat.
@@ -46,7 +46,9 @@ type Scope struct {
 	// Notes is for the Check functions, under keys of their choice.
 	Notes map[string]string
 
-	params map[string]string
+	// variants are those that the file can name.
+	variants []protocols.Variant
+	params   map[string]string
 	// aliases are the names that let has introduced.
 	aliases []string
 	records int
@@ -71,12 +73,13 @@ type Node struct {
 	Broker, Voter bool
 }
 
-func newScope() *Scope {
+func newScope(own []protocols.Variant) *Scope {
 	return &Scope{
-		Topics:  map[string]int{},
-		Clients: map[string]*Statement{},
-		Notes:   map[string]string{},
-		params:  map[string]string{},
+		Topics:   map[string]int{},
+		Clients:  map[string]*Statement{},
+		Notes:    map[string]string{},
+		params:   map[string]string{},
+		variants: append(protocols.All(), own...),
 	}
 }
 

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,18 +25,23 @@ func (c *Scope) BrokerSettings() []config.Entry {
 		{Name: "group.initial.rebalance.delay.ms", Value: "0"},
 		{Name: "log.cleaner.dedupe.buffer.size", Value: "2097152"},
 	}
-	if c.Protocol != nil {
-		entries = append(entries, c.Protocol.Settings...)
-	}
-	for _, setting := range c.Settings {
+	for _, setting := range c.chosenSettings() {
 		entries = append(entries, config.Entry(setting))
 	}
 	return entries
 }
 
+// chosenSettings returns the protocol's broker settings, followed by the file's.
+func (c *Scope) chosenSettings() []Setting {
+	if c.Protocol == nil {
+		return c.Settings
+	}
+	return slices.Concat(c.Protocol.brokerSettings, c.Settings)
+}
+
 // checkSettings validates the broker settings together. It rejects those that have no effect.
 func checkSettings(scope *Scope) error {
-	if len(scope.Settings) == 0 {
+	if len(scope.chosenSettings()) == 0 {
 		return nil
 	}
 	sources := config.Sources{Flags: scope.BrokerSettings(), FlagPrefix: "setting "}

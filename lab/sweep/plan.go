@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"odradek/core/base/readable"
+	"odradek/lab/protocols"
 	"odradek/lab/scenario"
 )
 
@@ -55,6 +56,8 @@ var errCombinations = fmt.Errorf("a sweep has at most %d combinations of values"
 type Design struct {
 	// Name and Text are the scenario's.
 	Name, Text string
+	// Variants are those that the program adds to the built-in ones.
+	Variants []protocols.Variant
 	// Fixed are the overrides of every run, each as NAME=VALUE.
 	Fixed   []string
 	Factors []Factor
@@ -120,11 +123,11 @@ func sendsRecords(s *scenario.Statement) bool {
 // parse names the combination in an error, unless the file has the same error without it.
 func (d Design) parse(values []string) (*scenario.File, error) {
 	varied := d.Overrides(values)
-	file, err := scenario.Parse(d.Name, d.Text, slices.Concat(d.Fixed, varied))
+	file, err := scenario.Parse(d.Name, d.Text, slices.Concat(d.Fixed, varied), d.Variants...)
 	if err == nil {
 		return file, nil
 	}
-	_, plain := scenario.Parse(d.Name, d.Text, d.Fixed)
+	_, plain := scenario.Parse(d.Name, d.Text, d.Fixed, d.Variants...)
 	if plain != nil && plain.Error() == err.Error() {
 		return nil, err
 	}

@@ -100,9 +100,7 @@ func (s *Stage) Nodes() []*Machine {
 // adapt prepares the environment of a node's new process.
 func (s *Stage) adapt(m *Machine, w *env.World) {
 	m.AfterTurn(0, s.Changed)
-	if s.Protocol != nil {
-		w.Variant = &s.Protocol.Rules
-	}
+	w.Variant = s.rules
 	w.OnWorker = func(t *task.Task, work func()) {
 		t.Sleep(workerTime)
 		work()

@@ -96,6 +96,8 @@ func (s *Stage) Await(limit time.Duration, done func() bool) (ok bool, err error
 // Err returns the reason why the run cannot continue, or nil. A *sim.Failure is a bug in Odradek.
 func (s *Stage) Err() error {
 	switch {
+	case s.ruleErr != nil:
+		return s.ruleErr
 	case s.World.Failure() != nil:
 		return s.World.Failure()
 	case s.Context.Err() != nil:

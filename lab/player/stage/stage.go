@@ -6,9 +6,10 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/variant"
 	"odradek/jepsen/history"
 	"odradek/lab/player/observe"
-	"odradek/lab/protocols"
+	"odradek/lab/scenario"
 	"odradek/sim"
 	"odradek/sim/cluster"
 	"odradek/sim/invariants"
@@ -27,7 +28,7 @@ const turnCost = 5 * time.Microsecond
 type Config struct {
 	Seed uint64
 	// Protocol is nil for the broker's own.
-	Protocol *protocols.Protocol
+	Protocol *scenario.Protocol
 	// Record keeps the data for a timeline.
 	Record bool
 	// Mark is passed to the observer.
@@ -56,10 +57,13 @@ type Stage struct {
 	// Notes describe what limits the run's checks or records.
 	Notes []string
 	// Protocol is Config.Protocol.
-	Protocol *protocols.Protocol
+	Protocol *scenario.Protocol
 
 	config  Config
 	aliases map[string]*Machine
+	// rules are those of Protocol with checks, or nil. ruleErr is the first check that has failed.
+	rules   *variant.Rules
+	ruleErr error
 	// violated lists the invariants that Protocol has violated.
 	violated []string
 	// startedAt is when the cluster became ready, or 0.
@@ -93,6 +97,7 @@ func New(ctx context.Context, config Config) *Stage {
 	s := &Stage{
 		Context: ctx, Protocol: config.Protocol, config: config, aliases: map[string]*Machine{},
 	}
+	s.rules = s.checkedRules()
 	s.World = sim.New(sim.Config{
 		Seed: config.Seed, Network: links, TurnCost: turnCost, Record: config.Record,
 	})

@@ -6,8 +6,8 @@
 //	coverage*.go          `sim coverage`
 //	reach_*.go            the measurement behind `sim coverage --shares`
 //
-// Package simlab has play, sweep and serve. This package must never import it, so that the command
-// in alone compiles quickly.
+// Package scenarios has play and sweep, and package simlab has serve. This package must never
+// import them, so that the command in alone compiles quickly.
 //
 // Read sim.go first.
 package sim

@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"encoding/json"
@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/clitest"
 	"odradek/dev/testkit/suite"
 	"odradek/lab/player"
 	"odradek/sim"
@@ -19,11 +17,12 @@ const playOneRecord = "nodes 1\ntopic t\nproducer p\nproduce p t </script>\n"
 
 func executePlay(t *testing.T, stdin string, args ...string) (output string, status int) {
 	var out strings.Builder
-	command := PlayCommand(&cli.Console{In: strings.NewReader(stdin), Out: &out, Err: &out})
+	c := &cli.Console{In: strings.NewReader(stdin), Out: &out, Err: &out}
+	command := PlayCommand(c, odradekSim)
 	command.SilenceErrors = true
 	command.SilenceUsage = true
 	command.SetArgs(args)
-	status = clierr.Report(&out, "play", command.ExecuteContext(t.Context()))
+	status = report(&out, command.ExecuteContext(t.Context()))
 	return out.String(), status
 }
 
@@ -49,12 +48,12 @@ func TestPlayExitStatus(t *testing.T) {
 
 func TestBugHasItsOwnStatus(t *testing.T) {
 	var out strings.Builder
-	report := &sim.Report{Failure: &sim.Failure{Who: "broker-1", Rule: "no-panic"}}
-	err := playVerdict(&player.Result{Outcome: player.Bug, Report: report})
-	if status := clierr.Report(&out, "play", err); status != 4 {
+	failed := &sim.Report{Failure: &sim.Failure{Who: "broker-1", Rule: "no-panic"}}
+	err := playVerdict(&player.Result{Outcome: player.Bug, Report: failed})
+	if status := report(&out, err); status != 4 {
 		t.Errorf("status %d", status)
 	}
-	clitest.ExpectText(t, out.String(), "no-panic", "a bug in Odradek")
+	expectText(t, out.String(), "no-panic", "a bug in Odradek")
 }
 
 func TestOutputs(t *testing.T) {
@@ -74,6 +73,6 @@ func TestOutputs(t *testing.T) {
 		t.Error(output)
 	}
 	read := func(suffix string) string { return string(suite.Must(os.ReadFile(path + suffix))) }
-	clitest.ExpectText(t, read(".jsonl"), `"acks":"1"`)
-	clitest.ExpectText(t, read(".html"), `\u003c/script\u003e`)
+	expectText(t, read(".jsonl"), `"acks":"1"`)
+	expectText(t, read(".html"), `\u003c/script\u003e`)
 }

@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 // experiment holds the arguments and the state of one command.
 type experiment struct {
 	console *cli.Console
+	program Program
 
 	path         string
 	vary         []string
@@ -34,9 +35,10 @@ type experiment struct {
 	shown, exported []sweep.Measure
 }
 
-// SweepCommand returns `odradek sim sweep`.
-func SweepCommand(c *cli.Console) *cobra.Command {
-	e := &experiment{console: c}
+// SweepCommand returns `odradek sim sweep`, or its equivalent in another program.
+func SweepCommand(c *cli.Console, program Program) *cobra.Command {
+	e := &experiment{console: c, program: program}
+	example := program.Command + " sweep failover.scenario "
 	command := &cobra.Command{
 		Use:   "sweep FILE [--vary NAME=VALUE,VALUE...]... [flags]",
 		Short: "Measure a scenario over combinations of settings and many seeds",
@@ -74,9 +76,9 @@ fields. An unknown value is empty or null.
 A row of --runs has the overrides, seed, outcome (passed, unmet or failed), a field for each measure
 such as lost or latency_p99_ms, the names of the lower_bounds, problem, notes, hash and replay.`,
 		Example: cli.Examples(
-			"odradek sim sweep failover.scenario --vary acks=1,all --vary latency=0,10ms,40ms --seeds 1-50",
-			"odradek sim sweep failover.scenario --vary outage=1s,2s,4s --measure lost --plot lost.svg",
-			"odradek sim sweep failover.scenario --vary acks=1,all --runs runs.csv --csv > summary.csv",
+			example+"--vary acks=1,all --vary latency=0,10ms,40ms --seeds 1-50",
+			example+"--vary outage=1s,2s,4s --measure lost --plot lost.svg",
+			example+"--vary acks=1,all --runs runs.csv --csv > summary.csv",
 		),
 		Args: e.checkArguments,
 		RunE: func(command *cobra.Command, args []string) error {
@@ -177,6 +179,7 @@ func (e *experiment) selectMeasures(all []sweep.Measure) error {
 }
 
 func (e *experiment) design(ctx context.Context) (d sweep.Design, err error) {
+	d.Variants = e.program.Variants
 	d.Fixed = e.set
 	for _, text := range e.vary {
 		factor, err := sweep.ParseFactor(text)
@@ -199,9 +202,9 @@ func (e *experiment) replayCommand(overrides []string, seed uint64) string {
 	if strings.HasPrefix(path, "-") && path != "-" {
 		path = "./" + path
 	}
-	words := []string{"odradek", "sim", "play", path, "--seed", fmt.Sprint(seed)}
+	words := []string{"play", path, "--seed", fmt.Sprint(seed)}
 	for _, override := range overrides {
 		words = append(words, "--set", override)
 	}
-	return cli.Quote(words...)
+	return e.program.Command + " " + cli.Quote(words...)
 }

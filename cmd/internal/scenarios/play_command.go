@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"github.com/spf13/cobra"
@@ -37,17 +37,17 @@ The exit status is 0 for a pass; 1 if an expectation fails, a wait times out or 
 effect; 2 for an invalid file, an exceeded limit or an impossible step; 4 for a bug in Odradek; and
 130 after Ctrl-C.`
 
-// PlayCommand returns `odradek sim play`.
-func PlayCommand(c *cli.Console) *cobra.Command {
-	p := &play{console: c}
+// PlayCommand returns `odradek sim play`, or its equivalent in another program.
+func PlayCommand(c *cli.Console, program Program) *cobra.Command {
+	p := &play{console: c, program: program}
 	command := &cobra.Command{
 		Use:   "play FILE [flags]",
 		Short: "Run a scenario file and print its story",
 		Long:  playHelp,
 		Example: cli.Examples(
-			"odradek sim play examples/scenarios/lost-write.scenario",
-			"odradek sim play lost-write.scenario --set acks=all",
-			"odradek sim play lost-write.scenario --html run.html --history run.jsonl",
+			program.Command+" play examples/scenarios/lost-write.scenario",
+			program.Command+" play lost-write.scenario --set acks=all",
+			program.Command+" play lost-write.scenario --html run.html --history run.jsonl",
 		),
 		Args: cli.Args(1, 1, "a scenario file"),
 		RunE: func(command *cobra.Command, args []string) error {

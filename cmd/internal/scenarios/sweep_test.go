@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/cli"
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/dev/testkit/script"
 	"odradek/dev/testkit/suite"
 )
@@ -25,10 +24,25 @@ func executeSweep(t *testing.T, line string) (stdout, stderr string, status int)
 	var out, errOut strings.Builder
 	c := &cli.Console{Out: &out, Err: &errOut, Now: time.Now}
 	command := &cobra.Command{SilenceErrors: true, SilenceUsage: true}
-	command.AddCommand(SweepCommand(c), PlayCommand(c))
+	command.AddCommand(SweepCommand(c, odradekSim), PlayCommand(c, odradekSim))
 	command.SetArgs(strings.Fields(line)[2:])
-	status = clierr.Report(&errOut, "sweep", command.ExecuteContext(t.Context()))
+	status = report(&errOut, command.ExecuteContext(t.Context()))
 	return out.String(), errOut.String(), status
+}
+
+var odradekSim = Program{Command: "odradek sim"}
+
+func report(stderr io.Writer, err error) (status int) {
+	return cli.ReportWith(stderr, "odradek", err, cli.ExplainSystem)
+}
+
+func expectText(t *testing.T, got string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(got, part) {
+			t.Errorf("%q is missing from:\n%s", part, got)
+		}
+	}
 }
 
 func read(t *testing.T, path string) string {
@@ -75,11 +89,11 @@ func TestInterruptionWhileReadingTheScenario(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	c := &cli.Console{In: in, Out: io.Discard, Err: io.Discard, Now: time.Now}
-	for _, command := range []*cobra.Command{SweepCommand(c), PlayCommand(c)} {
+	for _, command := range []*cobra.Command{SweepCommand(c, odradekSim), PlayCommand(c, odradekSim)} {
 		command.SetArgs([]string{"-"})
 		command.SetOut(io.Discard)
 		command.SetErr(io.Discard)
-		status := clierr.Report(io.Discard, "", command.ExecuteContext(ctx))
+		status := report(io.Discard, command.ExecuteContext(ctx))
 		if status != cli.ExitInterrupted {
 			t.Errorf("%s: status %d", command.Name(), status)
 		}
@@ -111,7 +125,7 @@ func TestManual(t *testing.T) {
 	if !script.Rewriting() {
 		suite.LongOnly(t)
 	}
-	t.Chdir("../../../../examples/scenarios")
+	t.Chdir("../../../examples/scenarios")
 	checkExample(t, "../../docs/lab/experiments.md", "../../docs/images/sweep.svg")
 	t.Chdir("../variants")
 	checkExample(t, "../../docs/lab/your-own-rule.md", "../../docs/images/variants.svg")

@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package simlab
+package scenarios
 
 import (
 	"bufio"
@@ -15,9 +15,13 @@ import (
 	"odradek/lab/scenario"
 )
 
+// exitBrokerBug is the exit status for a bug in Odradek, as in `odradek sim serve`.
+const exitBrokerBug = 4
+
 // play is one invocation.
 type play struct {
 	console       *cli.Console
+	program       Program
 	seed          uint64
 	overrides     []string
 	html, history string
@@ -61,13 +65,14 @@ func (p *play) read(ctx context.Context, path string) (*scenario.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, err := scenario.Parse(name, text, p.overrides)
+	file, err := scenario.Parse(name, text, p.overrides, p.program.Variants...)
 	if err != nil {
 		return nil, err
 	}
 	isStep := func(s *scenario.Statement) bool { return !s.IsDeclaration() }
 	if !slices.ContainsFunc(file.Statements, isStep) {
-		return nil, fmt.Errorf("%s has no steps; `odradek sim play --help` shows an example", name)
+		return nil, fmt.Errorf("%s has no steps; `%s play --help` shows an example",
+			name, p.program.Command)
 	}
 	return file, nil
 }
@@ -111,7 +116,7 @@ func (p *play) writeFiles(result *player.Result) error {
 	if p.history == "" {
 		return nil
 	}
-	source := fmt.Sprintf("odradek sim play %s --seed %d", result.Name, result.Seed)
+	source := fmt.Sprintf("%s play %s --seed %d", p.program.Command, result.Name, result.Seed)
 	for _, override := range result.Overrides {
 		source += " --set " + override
 	}
