@@ -44,7 +44,7 @@ func (r *Recovered) Begin(
 // run.
 func (r *Recovered) states() iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
-		encoder := stateEncoder{unpackedMax: journaledUnpackedMax}
+		var encoder stateEncoder
 		for _, l := range slices.Concat(r.Logs, r.missing) {
 			if l.Err != nil && !l.known {
 				continue // the journal has no State for this log, and recovery from its files failed

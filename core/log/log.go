@@ -97,7 +97,7 @@ func limitsOf(w *env.World) limits {
 		directoriesPerStep:  w.Limit("directories per step", 1, directoriesPerStep),
 		trackedBytes:        w.Limit("bytes before a segment is tracked", 1, segment.TrackedBytesMin),
 		followerCachedBytes: w.Limit("cached bytes of a follower", 2, followerCachedBytes),
-		unpackedProducers:   w.Limit("unpacked producers in a State", 1, journaledUnpackedMax),
+		unpackedProducers:   w.Limit("unpacked producers in a State", 1, unpackedProducersMax),
 		recentAborts:        w.Limit("aborts between checkpoints", 8, recentAbortsMax),
 		cheapRollBytes:      w.Limit("bytes of a cheap roll", 32<<10, cheapRollBytes),
 	}

@@ -16,8 +16,8 @@ import (
 // as for any other log.
 
 // unhide turns a disguised State entry back into journal.State, and returns any other entry
-// unchanged. At shutdown, lastStates writes the State of a log without a directory with the kind
-// journal.Nothing, so that Odradek 0.2 skips it.
+// unchanged. A clean shutdown of releases 0.3 to 0.6 stores the State of a log without a directory
+// with the kind journal.Nothing.
 func unhide(e journal.Entry) journal.Entry {
 	if e.Kind == journal.Nothing && len(e.Data) > 0 {
 		e.Kind = journal.State

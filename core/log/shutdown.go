@@ -31,9 +31,6 @@ type Left struct {
 	state *logstate.State
 	// unclean is set if the log needs a full recovery, as after a crash of Kafka.
 	unclean bool
-	// absent is set for a deferred log without a directory.
-	// If Apache Kafka starts after the clean shutdown, it creates that directory itself.
-	absent bool
 }
 
 // Left returns the shutdown information of a closed log. ok is false if the log failed while it was
@@ -45,7 +42,7 @@ func (l *Log) Left() (left Left, ok bool) {
 	ok = l.lastState != nil && l.hasDerivedFiles()
 	return Left{topic: l.topic, partition: l.partition, recoveryPoint: l.logEndOffset,
 		logStartOffset: l.LocalStartOffset(), firstDirty: l.compaction.firstDirty,
-		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, ok
+		state: l.lastState}, ok
 }
 
 // hasDerivedFiles reports whether the leader epochs, producer snapshots and transaction indexes are
@@ -120,8 +117,7 @@ func (r *RecoveredLog) left() Left {
 	s := *r.state
 	s.SyncedSequence, s.Truncated = 0, false
 	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.End.Offset,
-		logStartOffset: s.LocalStartOffset(), firstDirty: s.FirstDirty, state: &s,
-		absent: r.absent}
+		logStartOffset: s.LocalStartOffset(), firstDirty: s.FirstDirty, state: &s}
 }
 
 // PutAway completes a clean shutdown of a log directory. Afterwards Apache Kafka can start on it,
@@ -154,18 +150,9 @@ func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.Bro
 
 func lastStates(logs []Left) iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
-		encoder := stateEncoder{unpackedMax: savedUnpackedMax}
+		var encoder stateEncoder
 		for _, l := range logs {
-			if l.state == nil {
-				continue
-			}
-			e := encoder.entry(l.partition, l.state)
-			if l.absent {
-				// Store the State under the kind Nothing, which Odradek 0.2 skips. Like Kafka, that version
-				// then creates the empty log itself. This version restores the kind in unhide.
-				e.Kind = journal.Nothing
-			}
-			if !yield(e) {
+			if l.state != nil && !yield(encoder.entry(l.partition, l.state)) {
 				return
 			}
 		}

@@ -6,13 +6,8 @@ import (
 	"odradek/core/log/internal/logstate"
 )
 
-// A State with more producers than this is packed, and so shares their memory. Odradek 0.4 cannot
-// read a packed State. A downgrade needs only the States of a clean shutdown, so the threshold for
-// those is as high as one temporary buffer allows.
-const (
-	journaledUnpackedMax = 64
-	savedUnpackedMax     = 1 << 16
-)
+// A State with more producers than this is packed, and so shares their memory.
+const unpackedProducersMax = 64
 
 // encodedState is an encoded State, in pieces that never change.
 type encodedState [][]byte
@@ -43,15 +38,12 @@ func (l *Log) journalEncoded(encoded encodedState) journal.Sequence {
 	return l.writer.AppendState(encoded, l.logEndOffset)
 }
 
-// stateEncoder encodes the States of a file, and packs those with more than unpackedMax producers.
-type stateEncoder struct {
-	unpackedMax int
-	buffer      []byte
-}
+// stateEncoder encodes the States of a file.
+type stateEncoder struct{ buffer []byte }
 
 // entry returns a State entry that is valid until the next call.
 func (c *stateEncoder) entry(partition kafka.TopicPartition, s *logstate.State) journal.Entry {
-	if s.Producers.Len() > c.unpackedMax {
+	if s.Producers.Len() > unpackedProducersMax {
 		return journal.Entry{Kind: journal.State, Log: partition, Pieces: s.EncodePacked()}
 	}
 	c.buffer = s.Encode(c.buffer[:0])

@@ -81,7 +81,7 @@ func (s *State) Encode(dst []byte) []byte {
 }
 
 // EncodePacked returns the encoded State in pieces that never change. It does not copy the
-// producers. Odradek 0.4 cannot decode the result.
+// producers.
 func (s *State) EncodePacked() [][]byte {
 	inner := *s
 	inner.Producers.Clear()
