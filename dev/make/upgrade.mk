@@ -4,7 +4,7 @@
 
 MIB := 96
 
-.PHONY: released-binary upgrade upgrade-previous platform healing healing-previous
+.PHONY: released-binary upgrade upgrade-previous platform healing
 
 # Starts a command that has the source of the release in $$tree.
 WITH_RELEASE = set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
@@ -39,13 +39,8 @@ platform: binary released-binary
 		./dev/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
-# through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
-HEALING_TESTS := ^TestHealing
+# through a downgrade and an upgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
-	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v -timeout 30m \
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v -timeout 30m \
 		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
-
-# The healer through an upgrade from 0.4, the last release without one, and a downgrade to it.
-healing-previous:
-	$(MAKE) --no-print-directory healing RELEASED=0ba547a1 HEALING_TESTS='^TestHealing.+grade'

@@ -11,45 +11,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/core/placement"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
 	"odradek/dev/testkit/suite"
 )
 
-// upgradeRecords is the number of records in the topic of the upgrade tests.
+// upgradeRecords is the number of records in the topic of the test.
 const upgradeRecords = 1000
-
-// A cluster that the release created only plans the repair of a lost node: by default, and in mode
-// repair while a node runs the release.
-func TestHealingAfterUpgrade(t *testing.T) {
-	released, current := releasedBinary(t), buildBroker(t)
-	c := startWithRecords(t, released, 5)
-	if suite.Must(c.status(t.Context())) != nil {
-		t.Skip("the release has a healer")
-	}
-	last, victim := c.node(4), c.node(5)
-	c.switchTo(current, c.node(1), c.node(2), c.node(3), victim)
-	c.hastenHealer()
-	c.configure(healingconfig.Mode, new(healingconfig.Repair))
-	c.lose(victim)
-	c.checkOnlyPlans("the mixed cluster plans", func(s *healing.Status) bool {
-		return s.ConfiguredMode == healingconfig.Repair && hasObstacle(s, healing.MixedVersions)
-	})
-
-	c.configure(healingconfig.Mode, nil)
-	c.restartWith(current, last)
-	c.checkOnlyPlans("the upgraded cluster plans", func(s *healing.Status) bool {
-		return s.ConfiguredMode == healingconfig.Plan && !hasObstacle(s, healing.MixedVersions)
-	})
-
-	c.configure(healingconfig.Mode, new(healingconfig.Repair))
-	c.awaitReplicated()
-	if len(c.replicaChanges()) == 0 {
-		t.Error("the metadata log shows no repair")
-	}
-	c.checkRecords()
-}
 
 // The release runs on a metadata log with every kind of ledger entry, and preserves the ledger.
 func TestHealingLedgerSurvivesDowngrade(t *testing.T) {
@@ -66,7 +34,7 @@ func TestHealingLedgerSurvivesDowngrade(t *testing.T) {
 
 	c.switchTo(released, c.processes...)
 	c.checkRecords()
-	c.configure("log.retention.ms", new("86400000")) // next to settings that the release lacks
+	c.configure("log.retention.ms", new("86400000"))
 
 	c.switchTo(current, c.processes...)
 	c.awaitStatus("the default mode and the pin apply", 1, func(s *healing.Status) bool {
@@ -125,20 +93,14 @@ func (c *healingCluster) command(input string, arguments ...string) string {
 func (c *healingCluster) switchTo(binary string, nodes ...*Process) {
 	c.t.Helper()
 	for _, p := range nodes {
-		c.restartWith(binary, p)
+		suite.NoError(c.t, p.Stop(c.t.Context()))
+		p.Binary = binary
+		suite.NoError(c.t, c.start(c.t.Context()))
 		suite.NoError(c.t, c.awaitFullISR(c.t.Context(), c.admin))
 	}
 }
 
-func (c *healingCluster) restartWith(binary string, p *Process) {
-	c.t.Helper()
-	suite.NoError(c.t, p.Stop(c.t.Context()))
-	p.Binary = binary
-	suite.NoError(c.t, c.start(c.t.Context()))
-}
-
-// hastenHealer applies healerSettings and the shortest delay dynamically, because the release
-// rejects them as flags.
+// hastenHealer applies healerSettings and the shortest delay.
 func (c *healingCluster) hastenHealer() {
 	c.t.Helper()
 	for pair := range slices.Chunk(healerSettings(), 2) {
@@ -161,16 +123,4 @@ func (c *healingCluster) configure(name string, value *string) {
 		}
 		return err
 	})
-}
-
-// checkOnlyPlans waits until the healer keeps proposing a replacement. Nothing may have moved.
-func (c *healingCluster) checkOnlyPlans(description string, holds func(*healing.Status) bool) {
-	c.t.Helper()
-	c.awaitStatus(description, severalPasses, func(s *healing.Status) bool {
-		replaces := len(s.Planned) > 0 && s.Planned[0].Reason == placement.ForReplication
-		return s.Mode == healingconfig.Plan && replaces && holds(s)
-	})
-	for _, change := range c.replicaChanges() {
-		c.t.Errorf("%s, but changed replicas: %+v", description, change)
-	}
 }

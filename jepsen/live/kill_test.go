@@ -81,16 +81,12 @@ func TestTakeoverWaitsForFullISR(t *testing.T) {
 // The recovery line is found among other log lines.
 func TestParseRecovery(t *testing.T) {
 	text := "odradek: 2 topics\nodradek: journal: 193.6 MiB of 2 shards replayed in 259.5ms, " +
-		"1,005 logs made whole in 1.2s, opened in 97ms\nodradek: partition offline: x\n"
+		"1,005 logs recovered in 1.2s, opened in 97ms\nodradek: partition offline: x\n"
 	got, err := parseRecovery([]byte(text))
 	want := Recovery{JournalBytes: "193.6 MiB", Replay: 259500 * time.Microsecond,
 		Logs: 1200 * time.Millisecond, Opening: 97 * time.Millisecond}
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v", got, err)
-	}
-	got, err = parseRecovery([]byte(strings.Replace(text, "made whole", "recovered", 1)))
-	if err != nil || got != want {
-		t.Errorf("current wording: got %+v, %v", got, err)
 	}
 	if _, err := parseRecovery([]byte(text[:40])); err == nil {
 		t.Error("an incomplete line was accepted")

@@ -22,10 +22,9 @@ func (r Recovery) String() string {
 		r.JournalBytes, r.Replay, r.Logs, r.Opening)
 }
 
-// recoveryLine matches the log line with the breakdown. Upgrade tests also run Odradek 0.1 and 0.2,
-// which log "made whole" instead of "recovered".
+// recoveryLine matches the log line with the breakdown.
 var recoveryLine = regexp.MustCompile(`journal: (\S+ \S+) of .* replayed in (\S+), ` +
-	`.* (?:recovered|made whole) in (\S+), opened in (\S+)\n`)
+	`.* recovered in (\S+), opened in (\S+)\n`)
 
 // recoveryLineTimeout is how long after its first response the broker may take to log that line.
 const recoveryLineTimeout = 10 * time.Second
