@@ -17,11 +17,9 @@ const (
 	// MetadataVersionMin and MetadataVersionLatest are the supported levels, 3.3-IV3 to 4.4-IV2.
 	MetadataVersionMin    = 7
 	MetadataVersionLatest = 33
-	// MetadataVersionMax is the level of a new cluster. Only an operator raises the level above it,
-	// because that rules out a downgrade.
-	MetadataVersionMax = metadataVersion03
-	// metadataVersion03 is the highest level that Odradek 0.3 supports, 4.3-IV0.
-	metadataVersion03 = 30
+	// MetadataVersionMax is the level of a new cluster, 4.3-IV0. Only an operator raises the level
+	// above it, because that rules out Apache Kafka 4.3.
+	MetadataVersionMax = 30
 	// GroupVersionFeature enables the consumer group protocol (KIP-848) at GroupVersionMax. At level 0
 	// Apache Kafka rejects members of such groups, even if its log directory already has the groups.
 	GroupVersionFeature = "group.version"
@@ -48,11 +46,11 @@ func Features() []record.Feature {
 
 // Bootstrap returns the bootstrap records that the metadata log still lacks.
 //
-// A new log gets firstUsers and the highest feature levels that Odradek 0.3 supports. An existing
-// log never gets firstUsers, so that a deleted user does not reappear. An existing log gets
-// group.version and transaction.version only if this node last ran Odradek 0.1, which lacked those
-// features. Its share.version and streams.version are added later, by completeUpgrade. The levels
-// of a cluster that Apache Kafka created are never raised.
+// A new log gets firstUsers and the highest feature levels that Apache Kafka 4.3 supports. An
+// existing log never gets firstUsers, so that a deleted user does not reappear. An existing log
+// gets group.version and transaction.version only if this node last ran Odradek 0.1, which lacked
+// those features. Its share.version and streams.version are added later, by completeUpgrade. The
+// levels of a cluster that Apache Kafka created are never raised.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record

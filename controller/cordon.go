@@ -79,18 +79,7 @@ func (a *alteration) checkCordon(change *record.ConfigRecord) *fault {
 		return faultf(kafka.ErrInvalidConfig, "The %s configuration value cannot be set because it"+
 			" requires metadata.version >= 4.3-IV0", change.Name)
 	}
-	id, _ := strconv.Atoi(a.resource.Name) // validated with the resource
-	if ignoresCordons(a.view.Image.Broker(kafka.BrokerID(id))) && cordonItems(*change.Value) != nil {
-		return faultf(kafka.ErrInvalidConfig, "Broker %d runs Odradek 0.3 or earlier, which ignores"+
-			" %s. Upgrade it first.", id, change.Name)
-	}
 	return nil
-}
-
-// ignoresCordons reports whether a broker is registered by Odradek 0.3 or earlier.
-func ignoresCordons(b *image.Broker) bool {
-	return b != nil && !registeredByKafka(b.Features) &&
-		rangeOf(b.Features, MetadataVersionFeature).Max == metadataVersion03
 }
 
 // CheckOwnCordons returns an error if this broker's dynamic cordoned.log.dirs names a directory

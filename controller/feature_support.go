@@ -44,57 +44,30 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 		level, finalized := v.Image.Feature(feature.Name)
 		supported := rangeOf(features, feature.Name)
 		known := supported.Min <= level && level <= supported.Max
-		// Admit a node that lacks level 1 of share.version or streams.version, since it still preserves
-		// the records of share and streams groups. This allows a downgrade. It also lets such a node
-		// restart during a rolling upgrade if Apache Kafka had already enabled those features.
-		if finalized && !known && (level > 1 || !isGroupFeature(feature.Name)) {
+		if finalized && !known {
 			return fmt.Sprintf("%s=%d", feature.Name, level)
 		}
 	}
 	return ""
 }
 
-// HasOptInLevels reports whether the cluster has a feature level that Odradek 0.3 lacks.
-//
-// Deprecated: CheckNewVoter applies at all levels.
-//
-//sim:unreached only kept for compatibility
-func (v View) HasOptInLevels() bool { return v.excludesRelease03() }
-
-func (v View) excludesRelease03() bool {
-	metadata, _ := v.Image.Feature(MetadataVersionFeature)
-	share, _ := v.Image.Feature(ShareVersionFeature)
-	return metadata > metadataVersion03 || share > 1
-}
-
 // CheckNewVoter returns an error, with its code for AddRaftVoter, if a node cannot be a voter.
 // Unlike a broker, a controller can register without support for the cluster's feature levels.
 //
-// reported holds the features in the node's ApiVersions response, if any. Its registration is
-// checked too, because Odradek 0.3 reports the features of its ID's last broker registration.
+// reported holds the features in the node's ApiVersions response, if it has sent one.
 func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka.ErrorCode, error) {
 	if code, err := v.checkTieringVoter(id); err != nil {
 		return code, err
 	}
-	level := ""
-	if c := v.controllerOnly(id); c != nil {
-		level = v.unsupportedLevel(c.Features)
-	} else if b := v.Image.Broker(id); b != nil && b.Fenced && v.excludesRelease03() {
-		return kafka.ErrRequestTimedOut, fmt.Errorf(
-			"node %d has not registered yet, or is a fenced broker; retry when it has started", id)
-	}
-	if level == "" && len(reported) > 0 {
-		level = v.unsupportedLevel(reported)
-	}
-	if level != "" {
+	if level := v.unsupportedLevel(reported); len(reported) > 0 && level != "" {
 		return kafka.ErrInvalidRequest, fmt.Errorf(
 			"the cluster has %s, which node %d does not support; upgrade the node first", level, id)
 	}
 	return kafka.None, nil
 }
 
-// controllerOnly returns a node's controller registration if that may be its latest. If Odradek 0.4
-// or Apache Kafka wrote it, it does not name the fenced broker registration that it replaces.
+// controllerOnly returns a node's controller registration if that may be its latest. If Apache Kafka
+// wrote it, it does not name the fenced broker registration that it replaces.
 func (v View) controllerOnly(id kafka.BrokerID) *record.RegisterControllerRecord {
 	c, b := v.Image.Controller(id), v.Image.Broker(id)
 	if c == nil || b == nil || isFormerBroker(v.Image, id) {

@@ -76,7 +76,7 @@ func TestFeatureUpgradeNeedsEveryBroker(t *testing.T) {
 	n.wantUpgrade(t, "")
 }
 
-// A controller of Odradek 0.3 keeps running at metadata.version 33 if 0.4 has set that level.
+// A controller can register without support for the cluster's levels.
 func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 	n := newOlderCluster(t)
 	n.apply(t, []record.Record{
@@ -93,7 +93,7 @@ func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 	}
 }
 
-// featuresUpTo returns the features of Odradek 0.3 for 30, and those of this version for 33.
+// featuresUpTo returns the levels of Apache Kafka 4.3 for 30, and those of this version for 33.
 func featuresUpTo(metadataVersion int16) []record.Feature {
 	features := append(controller.ClusterFeatures(),
 		record.Feature{Name: controller.ControllerFeature, Max: 1})
@@ -116,32 +116,14 @@ func brokerUpTo(id kafka.BrokerID, metadataVersion int16, fenced bool) record.Re
 }
 
 func TestNewVoterAtOptInLevels(t *testing.T) {
-	const retry, reject = kafka.ErrRequestTimedOut, kafka.ErrInvalidRequest
-	running, fenced := brokerUpTo(9, 33, false), brokerUpTo(9, 33, true)
-	old, current := controllerUpTo(9, 30), controllerUpTo(9, 33)
-	for name, c := range map[string]struct {
-		registrations []record.Record
-		reports       int16
-		want          kafka.ErrorCode
-	}{
-		"a controller":                        {[]record.Record{current}, 33, kafka.None},
-		"a broker":                            {[]record.Record{running}, 33, kafka.None},
-		"a broker that was a 0.3 controller":  {[]record.Record{old, running}, 33, kafka.None},
-		"a controller that was a broker":      {[]record.Record{fenced, current}, 33, kafka.None},
-		"an unregistered node":                {nil, 33, kafka.None},
-		"0.3 before it has registered":        {nil, 30, reject},
-		"a fenced broker, or 0.3 with its ID": {[]record.Record{fenced}, 33, retry},
-		"0.3":                                 {[]record.Record{old}, 30, reject},
-		"0.3 with the ID of a stopped broker": {[]record.Record{fenced, old}, 33, reject},
-		"0.3 with the ID of a controller":     {[]record.Record{current}, 30, reject},
-	} {
-		for feature, level := range map[string]int16{controller.MetadataVersionFeature: 33,
-			controller.ShareVersionFeature: 2} {
-			n := newOlderCluster(t)
-			n.apply(t, append(c.registrations, &record.FeatureLevelRecord{Name: feature, Level: level}))
-			code, err := n.view.CheckNewVoter(9, featuresUpTo(c.reports))
-			if code != c.want || (err == nil) != (code == kafka.None) {
-				t.Errorf("%s at %s=%d: %v (%v), want %v", name, feature, level, code, err, c.want)
+	for feature, level := range map[string]int16{controller.MetadataVersionFeature: 33,
+		controller.ShareVersionFeature: 2} {
+		n := newOlderCluster(t)
+		n.apply(t, []record.Record{&record.FeatureLevelRecord{Name: feature, Level: level}})
+		for upTo, want := range map[int16]kafka.ErrorCode{30: kafka.ErrInvalidRequest, 33: kafka.None} {
+			code, err := n.view.CheckNewVoter(9, featuresUpTo(upTo))
+			if code != want || (err == nil) != (code == kafka.None) {
+				t.Errorf("up to %d at %s=%d: %v (%v), want %v", upTo, feature, level, code, err, want)
 			}
 		}
 	}

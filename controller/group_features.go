@@ -48,9 +48,9 @@ func isGroupFeature(name string) bool {
 	return name == ShareVersionFeature || name == StreamsVersionFeature
 }
 
-// completeUpgrade returns the records that enable share.version and streams.version at the end of a
-// rolling upgrade, when the last node that lacked them registers with support for them. previous
-// holds the features of that node's old registration.
+// completeUpgrade returns the records that enable share.version and streams.version in the
+// metadata of Odradek 0.1 or 0.2, when the last node that lacked them registers with support for
+// them. previous holds the features of that node's old registration.
 //
 // Snapshots do not distinguish a disabled feature from one that was never enabled. The features are
 // therefore enabled only at the moment when the upgrade completes, so that one that an operator

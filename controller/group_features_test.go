@@ -54,9 +54,9 @@ func (n *node) startVersion(t *testing.T, id int32, upgraded bool) {
 func TestTheLastUpgradedNodeEnablesGroupFeatures(t *testing.T) {
 	for first, last := range map[int32]int32{2: 3, 3: 2} {
 		n := newOlderCluster(t)
-		n.startVersion(t, first, false) // an old node may register while the features are on
-		n.startVersion(t, last, false)
 		n.disableGroupFeatures(t)
+		n.startVersion(t, first, false)
+		n.startVersion(t, last, false)
 		n.startVersion(t, first, true)
 		n.startVersion(t, last, false)
 		n.wantGroupFeatures(t, "with one old node", false)

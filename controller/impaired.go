@@ -10,7 +10,6 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/order"
 	"odradek/core/protocol/dirstate"
-	"odradek/core/protocol/wiretag"
 )
 
 // A broker reports its full and stalled log directories in its heartbeats. A replica in such a
@@ -22,9 +21,6 @@ import (
 // An Apache Kafka controller knows neither state. Under it, a broker that leads a replicated
 // partition in a stalled directory has itself fenced, and a full directory keeps its roles.
 
-// ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
-func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(wiretag.DiskFull, nil) }
-
 // recordDirStates stores the directory states in a heartbeat.
 func (s *Sessions) recordDirStates(q *kmsg.BrokerHeartbeatRequest) {
 	s.reports[kafka.BrokerID(q.BrokerID)] = reportIn(q)
@@ -32,12 +28,6 @@ func (s *Sessions) recordDirStates(q *kmsg.BrokerHeartbeatRequest) {
 
 func reportIn(q *kmsg.BrokerHeartbeatRequest) dirstate.Report {
 	report := dirstate.Read(&q.UnknownTags)
-	q.UnknownTags.Each(func(tag uint32, _ []byte) {
-		if tag == wiretag.DiskFull && report == nil {
-			report.Add(dirstate.AllDirs, dirstate.Full)
-			report.Add(dirstate.MetadataDir, dirstate.Full)
-		}
-	})
 	if dirstate.ReadConditions(&q.UnknownTags)&dirstate.ClockDisagrees != 0 {
 		report.Add(dirstate.Clock, dirstate.Wrong)
 	}

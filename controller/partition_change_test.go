@@ -243,7 +243,8 @@ func TestReplacedDiskIsNotInSync(t *testing.T) {
 // A directory from Apache Kafka may have features that no node here supports. They do not block a
 // registration.
 func TestRegistrationChecksOnlyKnownFeatures(t *testing.T) {
-	for feature, want := range map[string]kafka.ErrorCode{"share.version": kafka.None,
+	for feature, want := range map[string]kafka.ErrorCode{"unknown.version": kafka.None,
+		ShareVersionFeature: kafka.ErrUnsupportedVersion,
 		GroupVersionFeature: kafka.ErrUnsupportedVersion} {
 		c := newThreeBrokers(t)
 		c.apply(&record.FeatureLevelRecord{Name: feature, Level: 1})

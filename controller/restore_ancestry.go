@@ -13,8 +13,8 @@ import (
 	"odradek/core/remote"
 )
 
-// A topic's ancestors are a tagged field of its TopicRecord, which Apache Kafka and Odradek 0.4
-// skip. The cluster's are in ancestry.Setting, which clients can neither see nor change.
+// A topic's ancestors are a tagged field of its TopicRecord, which Apache Kafka skips. The
+// cluster's are in ancestry.Setting, which clients can neither see nor change.
 
 // succession validates and returns a topic's remote.Succession, which is zero if it has none.
 func (c *topicCreation) succession(topic *kmsg.CreateTopicsRequestTopic) (
@@ -86,14 +86,5 @@ func (v View) checkNodesKeepAncestry() *fault {
 	if !v.Layers().Clustered() {
 		return nil
 	}
-	if problem := v.checkNodesSupportTiering(); problem != nil {
-		return problem
-	}
-	for _, id := range v.members() {
-		if level, _ := v.tieringLevel(id); level < remote.FeatureLevel {
-			return faultf(kafka.ErrPolicyViolation, "Node %d runs an earlier release, so applications"+
-				" would not recognize their restored topics. Upgrade it, or remove it from the cluster.", id)
-		}
-	}
-	return nil
+	return v.checkNodesSupportTiering()
 }

@@ -71,7 +71,7 @@ func TestDelayedRequestsOfARestoreSpareTheSuccessor(t *testing.T) {
 	}
 }
 
-func TestAnnouncementNeedsCurrentNodesAndIsHidden(t *testing.T) {
+func TestAnnouncementNeedsAStoreOnEachNodeAndIsHidden(t *testing.T) {
 	n := newNode(t)
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: "listeners", Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},
@@ -86,8 +86,8 @@ func TestAnnouncementNeedsCurrentNodesAndIsHidden(t *testing.T) {
 	}
 	q := remote.Announcement(ancestry.Cluster{Generation: 2})
 	register(1, remote.FeatureLevel)
-	register(2, 1)
-	n.expectCreation(t, q, kafka.ErrPolicyViolation)
+	register(2, 0)
+	n.expectCreation(t, q, kafka.ErrInvalidConfig)
 	register(2, remote.FeatureLevel)
 	n.expectCreation(t, q, kafka.None)
 

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/protocol/dirstate"
 )
 
 func TestRenewHandlesOnlyUnchangedHeartbeats(t *testing.T) {
@@ -16,6 +17,9 @@ func TestRenewHandlesOnlyUnchangedHeartbeats(t *testing.T) {
 	view := newThreeBrokers(t).view
 	active, fenced := view.Image, view.with(view.Fence(1)).Image
 	same := func(*request) {}
+	fullDisk := func(q *request) {
+		dirstate.Report{{Name: dirstate.AllDirs, State: dirstate.Full}}.Write(&q.UnknownTags)
+	}
 	for name, test := range map[string]struct {
 		committed, proposed *image.Image
 		edit                func(*request)
@@ -25,7 +29,7 @@ func TestRenewHandlesOnlyUnchangedHeartbeats(t *testing.T) {
 		"uncommitted fencing":   {active, fenced, same, false},
 		"uncommitted unfencing": {fenced, active, same, false},
 		"unregistered":          {active, image.Empty(), same, false},
-		"full disk":             {active, active, ReportFullDisk, false},
+		"full disk":             {active, active, fullDisk, false},
 		"stale epoch":           {active, active, func(q *request) { q.BrokerEpoch = 0 }, false},
 		"shutdown":              {active, active, func(q *request) { q.WantShutdown = true }, false},
 		"wants fencing":         {active, active, func(q *request) { q.WantFence = true }, false},

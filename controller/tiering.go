@@ -9,7 +9,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/statetopic"
-	"odradek/core/remote"
 )
 
 // endedTopicsMax keeps config.RemoteStorageEndedTopics within the size of a config value.
@@ -34,8 +33,8 @@ func (v View) HasTieredTopics() bool {
 }
 
 // BacksUpState reports whether state topics are copied to the object store even if they are not
-// tiered. Every voter must support that, or it would purge the copies as the active controller. A
-// broker without support only leaves out the partitions that it leads.
+// tiered. Every voter must have the store, since any may become the active controller. A broker
+// without it only leaves out the partitions that it leads.
 func (v View) BacksUpState() bool {
 	settings := v.Layers().Remote()
 	switch {
@@ -47,8 +46,8 @@ func (v View) BacksUpState() bool {
 		return true
 	}
 	return !slices.ContainsFunc(v.voters(), func(id kafka.BrokerID) bool {
-		level, registered := v.tieringLevel(id)
-		return registered && level < remote.FeatureLevel
+		supported, registered := v.supportsTiering(id)
+		return registered && !supported
 	})
 }
 

@@ -65,8 +65,8 @@ func (v View) TieringRejection(code kafka.ErrorCode) error {
 
 // checkTieringVoter returns an error if the tiered topics prevent a node from becoming a voter.
 func (v View) checkTieringVoter(id kafka.BrokerID) (kafka.ErrorCode, error) {
-	level, registered := v.tieringLevel(id)
-	if !v.HasTieredTopics() || v.hasKafkaNode() || level > 0 {
+	supported, registered := v.supportsTiering(id)
+	if !v.HasTieredTopics() || v.hasKafkaNode() || supported {
 		return kafka.None, nil
 	}
 	code := kafka.ErrInvalidRequest
@@ -96,11 +96,12 @@ func (v View) admitToTiered(features []record.Feature) kafka.ErrorCode {
 func (v View) checkNodesSupportTiering() *fault {
 	clustered := v.Layers().Clustered()
 	for _, id := range v.members() {
+		supported, _ := v.supportsTiering(id)
 		problem := ""
 		switch {
 		case RunsKafka(v.Image, id):
 			problem = "runs Apache Kafka. Replace it with Odradek"
-		case clustered && !v.supportsTiering(id):
+		case clustered && !supported:
 			problem = "has not registered an object store. Start it with " + config.RemoteStorageURL
 		default:
 			continue
@@ -130,13 +131,7 @@ func (v View) hasKafkaNode() bool {
 }
 
 // supportsTiering reports whether a node's latest registration has TieringFeature.
-func (v View) supportsTiering(id kafka.BrokerID) bool {
-	level, _ := v.tieringLevel(id)
-	return level > 0
-}
-
-// tieringLevel returns the level of TieringFeature in a node's latest registration.
-func (v View) tieringLevel(id kafka.BrokerID) (level int16, registered bool) {
+func (v View) supportsTiering(id kafka.BrokerID) (supported, registered bool) {
 	features, registered := latestFeatures(v.Image, id)
-	return rangeOf(features, TieringFeature).Max, registered
+	return rangeOf(features, TieringFeature).Max > 0, registered
 }

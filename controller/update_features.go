@@ -95,16 +95,15 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature && level == 0:
-		// Reject level 0, because an Odradek 0.2 controller would raise it again on becoming active.
-		return invalid("Use level 1: clients behave the same, and it persists across controller" +
-			" restarts.")
+		// Level 0 differs only in its transaction records, which lack the tagged fields.
+		return invalid("Use level 1: clients behave the same.")
 	case name == TransactionVersionFeature:
 		return nil // safe to lower: the broker serves clients of every level
 	case isGroupFeature(name):
 		return nil // safe to disable: the groups keep their state
 	case name == EligibleFeature:
 		return nil // safe to disable: SettleEligible then clears the ELRs
-	case name == MetadataVersionFeature && level >= metadataVersion03 && current < networkACLsFrom:
+	case name == MetadataVersionFeature && level >= MetadataVersionMax && current < networkACLsFrom:
 		return nil // safe to lower: both levels have the same records
 	case name == GroupVersionFeature:
 		return invalid("To disable the consumer protocol, remove it from" +

@@ -15,11 +15,8 @@ type condition struct {
 	text string
 }
 
-const (
-	clockDisagrees = "has a clock that disagrees with other nodes, and suspends time-based deletion"
-	// Odradek 0.5 does so for ordinary drift, which must not block its upgrade.
-	oldClockDisagrees = clockDisagrees + "; release 0.5 does so from a difference of 30 s"
-)
+const clockDisagrees = "has a clock that disagrees with other nodes, and suspends time-based " +
+	"deletion"
 
 var (
 	failingConditions = []condition{
@@ -27,7 +24,7 @@ var (
 		{dirstate.HistoryConflict, HistoryConflict, "rejects a node with another metadata history; " +
 			"look for unmounted disks"},
 		{dirstate.RecoveringMetadata, RecoveringMetadata, "is recovering corrupt metadata"},
-		{dirstate.ClockFarOff, ClockDisagrees, clockDisagrees},
+		{dirstate.ClockDisagrees, ClockDisagrees, clockDisagrees},
 	}
 	warningConditions = []condition{
 		{dirstate.CorruptReplicas, CorruptReplicas, "has corrupt replicas that are not repaired yet"},
@@ -52,11 +49,7 @@ var (
 func (h *Health) Warnings() (all []Problem) {
 	for _, id := range h.BrokerIDs() {
 		all = append(all, h.Brokers[id].matching(id, warningConditions)...)
-		if c := h.Brokers[id].conditions; c&dirstate.ClockDisagrees != 0 && c&dirstate.ClockFarOff == 0 {
-			all = append(all, brokerProblem(ClockDisagrees, id, oldClockDisagrees))
-		}
 	}
-	all = append(all, h.controllerClocks(false)...)
 	if h.restoring {
 		all = append(all, Problem{Kind: RestoreUnfinished, Node: -1, Summary: "a restore has not " +
 			"finished, so connectors, stream applications and schema registries wait"})
@@ -71,21 +64,13 @@ func (h *Health) Warnings() (all []Problem) {
 		h.healingWarnings())
 }
 
-// controllerClocks returns the dedicated controllers whose clocks disagree, if the quorum leader's
-// report of dirstate.ClockFarOff equals farOff. A broker reports its own clock.
-func (h *Health) controllerClocks(farOff bool) (all []Problem) {
-	q := h.Quorum.State
-	if q == nil || farOff != (dirstate.ReadConditions(&q.UnknownTags)&dirstate.ClockFarOff != 0) {
-		return nil
-	}
-	text := oldClockDisagrees
-	if farOff {
-		text = clockDisagrees
-	}
-	for _, id := range dirstate.ReadWrongClocks(&q.UnknownTags) {
+// controllerClocks returns the dedicated controllers whose clocks disagree. A broker reports its
+// own clock.
+func (h *Health) controllerClocks() (all []Problem) {
+	for _, id := range dirstate.ReadWrongClocks(&h.Quorum.State.UnknownTags) {
 		if h.Brokers[id] == nil {
 			all = append(all, Problem{Kind: ClockDisagrees, Node: id,
-				Summary: fmt.Sprintf("controller %d %s", id, text)})
+				Summary: fmt.Sprintf("controller %d %s", id, clockDisagrees)})
 		}
 	}
 	return all

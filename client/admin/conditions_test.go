@@ -44,8 +44,6 @@ func TestHealthReportsConditions(t *testing.T) {
 			warnings: []string{"broker 1 has set logs aside in *-stray directories"}},
 		{broker: reportingBroker{conditions: dirstate.ClockDisagrees | dirstate.ClockFarOff},
 			problems: []string{"broker 1 " + clockDisagrees}},
-		{broker: reportingBroker{conditions: dirstate.ClockDisagrees},
-			warnings: []string{"broker 1 " + oldClockDisagrees}},
 		{broker: reportingBroker{conditions: dirstate.RemoteStorageFailing},
 			warnings: []string{"broker 1 cannot upload or read some records in remote storage; its log " +
 				"has the cause and the remedy"}},
@@ -61,21 +59,12 @@ func TestHealthReportsConditions(t *testing.T) {
 	}
 }
 
-func TestOnlyAControllerClockThatIsFarOffIsAProblem(t *testing.T) {
-	for conditions, want := range map[dirstate.Conditions][][]string{
-		dirstate.ClockFarOff: {{"controller 4 " + clockDisagrees}, nil},
-		0:                    {nil, {"controller 4 " + oldClockDisagrees}},
-	} {
-		h := HealthOf(&kadm.Metadata{})
-		h.Quorum.State = &QuorumState{}
-		dirstate.WrongClocks{4}.Write(&h.Quorum.State.UnknownTags)
-		conditions.Write(&h.Quorum.State.UnknownTags)
-		isOther := func(p Problem) bool { return p.Kind != ClockDisagrees }
-		got := [][]string{summaries(slices.DeleteFunc(h.Problems(), isOther)),
-			summaries(slices.DeleteFunc(h.Warnings(), isOther))}
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("conditions %b: %s", conditions, diff)
-		}
+func TestAWrongControllerClockIsAProblem(t *testing.T) {
+	h := HealthOf(&kadm.Metadata{})
+	h.Quorum.State = &QuorumState{}
+	dirstate.WrongClocks{4}.Write(&h.Quorum.State.UnknownTags)
+	if got := summaries(h.Problems()); !slices.Contains(got, "controller 4 "+clockDisagrees) {
+		t.Errorf("problems: %q", got)
 	}
 }
 

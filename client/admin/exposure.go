@@ -71,8 +71,7 @@ func (e *Exposure) add(log LogExtent) {
 	if log.Bytes >= 0 && e.Backup != BackupNone {
 		e.Backup = backup
 	}
-	olderBroker := log.Tiers != nil && log.Exposure == nil
-	if bytes < 0 || olderBroker {
+	if bytes < 0 {
 		e.Unknown++
 		return
 	}

@@ -24,7 +24,6 @@ func TestExposureIsNeverUnderstated(t *testing.T) {
 		"unchecked":       {tiered(&dirstate.Exposure{Unchecked: 3}), "up to 3 records"},
 		"not backed up":   {LogExtent{End: 9, Bytes: 90}, "90 B in 1 topic without a backup (t)"},
 		"offline":         {*unknownExtent(), unknown},
-		"older broker":    {tiered(nil), unknown},
 		"manifest unread": {tiered(&dirstate.Exposure{Records: -1, Bytes: -1}), unknown},
 	} {
 		topics := kadm.TopicDetails{"t": {Topic: "t", Partitions: kadm.PartitionDetails{0: {}, 1: {}}}}

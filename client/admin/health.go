@@ -224,7 +224,7 @@ func (h *Health) Problems() (all []Problem) {
 			add(VoterStale, id, "voter %d is not fetching from the quorum leader", id)
 			all[len(all)-1].Remedy = h.staleVoterRemedy(id)
 		}
-		all = append(all, h.controllerClocks(true)...)
+		all = append(all, h.controllerClocks()...)
 	}
 	if n := len(h.Offline); n > 0 {
 		add(PartitionsOffline, -1, "%s without a leader", units.Plural(int64(n), "partition"))

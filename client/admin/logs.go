@@ -29,7 +29,7 @@ type LogExtent struct {
 	Start, End, Bytes int64
 	// Tiers is nil unless the partition is tiered.
 	Tiers *dirstate.Tiers
-	// Exposure is nil unless the partition is tiered or backed up, and its leader reports it.
+	// Exposure is nil unless the partition is tiered or backed up.
 	Exposure *dirstate.Exposure
 }
 
@@ -38,7 +38,7 @@ func (l *LogExtent) setSizes(local int64, tags *kmsg.Tags) {
 	l.Bytes = local
 	tiers := dirstate.ReadTiers(tags)
 	if tiers != nil {
-		l.Exposure = tiers.Exposure
+		l.Exposure = &tiers.Exposure
 	}
 	if tiers.IsTiered() {
 		l.Tiers = tiers

@@ -55,7 +55,7 @@ func TestTheDefaultStoreHasStateOnlyWithATieredTopic(t *testing.T) {
 	n.expect(schemas, remote.Live, 1, 1)
 }
 
-func TestStateIsBackedUpOnceAllVotersAreUpgraded(t *testing.T) {
+func TestStateIsBackedUpOnceAllVotersHaveTheStore(t *testing.T) {
 	n := newSite(t).newCluster(withBucket, config.Entry{Name: "node.id", Value: "2"},
 		config.Entry{Name: "listeners", Value: "PLAINTEXT://b:9092,CONTROLLER://b:9093"},
 		config.Entry{Name: "controller.quorum.voters", Value: "2@b:9093,3@c:9093"})
@@ -63,7 +63,7 @@ func TestStateIsBackedUpOnceAllVotersAreUpgraded(t *testing.T) {
 		n.commit(&record.RegisterControllerRecord{ControllerID: 3,
 			Features: []record.Feature{{Name: controller.TieringFeature, Max: level}}})
 	}
-	register(1)
+	register(0)
 	schemas := n.create(statetopic.SchemasTopic, false)
 	n.run(time.Minute)
 	n.expect(schemas, "", 0, 0)

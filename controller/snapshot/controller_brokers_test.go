@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/dirstate"
 	"odradek/dev/testkit/swarm"
 )
 
@@ -151,7 +152,10 @@ func (w *world) reportTrouble() {
 	q := oneOf(w, []*kmsg.BrokerHeartbeatRequest{{}, {WantFence: true}, {WantShutdown: true},
 		{OfflineLogDirs: dirs}, {CordonedLogDirs: dirs}, {CordonedLogDirs: dirs[:0]}}...)
 	if w.fault(3) {
-		controller.ReportFullDisk(q)
+		var report dirstate.Report
+		report.Add(dirstate.AllDirs, dirstate.Full)
+		report.Add(dirstate.MetadataDir, dirstate.Full)
+		report.Write(&q.UnknownTags)
 	}
 	w.t.Logf("broker %d reports %+v", id, q)
 	w.heartbeat(id, q)

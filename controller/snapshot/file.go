@@ -73,19 +73,13 @@ func Batches(img *image.Image, recordsMax int) []batch.Batch {
 	control(append([]record.Control{header}, img.ControlRecords()...)...)
 	b := batch.NewBuilder()
 	var value []byte
-	put := func(entry record.Record) {
+	for entry := range img.Records() {
 		value = record.AppendVersion(value[:0], entry, record.VersionAt(entry, level))
 		b.Append(timestamp, nil, value)
 		if int(b.Count()) == recordsMax {
 			add(b)
 			b = batch.NewBuilder()
 		}
-	}
-	for entry := range img.Records() {
-		put(entry)
-	}
-	for _, entry := range Barrier(level) {
-		put(entry)
 	}
 	if b.Count() > 0 {
 		add(b)

@@ -10,8 +10,8 @@ import (
 	"odradek/core/protocol/wiretag"
 )
 
-// FeatureLevel is the level of controller.TieringFeature that nodes register. Those with level 1
-// know no ancestry.
+// FeatureLevel is the level of controller.TieringFeature that nodes register. Release 0.6
+// requires it of every node before a restore.
 const FeatureLevel = 2
 
 // Succession is a tagged field of a topic in CreateTopics. It gives a restored topic its ancestry.

@@ -64,7 +64,7 @@ func (m *Manager) Sizes(h *partitions.Hosted) *dirstate.Tiers {
 	}
 	local := h.Log.SizeBytes()
 	p := m.of(h)
-	sizes := &dirstate.Tiers{Remote: -1, Total: -1, Copied: local, Exposure: p.exposed()}
+	sizes := &dirstate.Tiers{Remote: -1, Total: -1, Copied: local, Exposure: *p.exposed()}
 	if !h.Log.HasOffloaded() && sizes.Exposure.BackupOnly {
 		sizes.Total = local
 	}

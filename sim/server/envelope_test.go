@@ -21,11 +21,9 @@ const (
 	aliceByToken = "\x00\x00\x05User\x06alice\x01\x00"
 )
 
-// envelope forwards a flexible-version request in an Envelope, as a broker does. If software is not
-// empty, it first sends an ApiVersions request with that client software name. It returns the
-// Envelope's error code or, if that is NONE, the inner response's error code.
-func (r *rig) envelope(to *server.Node, software, principal, host string,
-	q kmsg.Request) kafka.ErrorCode {
+// envelope forwards a flexible-version request in an Envelope, as an Apache Kafka broker does. It
+// returns the Envelope's error code or, if that is NONE, the inner response's error code.
+func (r *rig) envelope(to *server.Node, principal, host string, q kmsg.Request) kafka.ErrorCode {
 	r.t.Helper()
 	var response kmsg.Response
 	r.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
@@ -34,10 +32,8 @@ func (r *rig) envelope(to *server.Node, software, principal, host string,
 			return
 		}
 		defer conn.Close()
-		if software != "" {
-			conn.Call(t, &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software,
-				ClientSoftwareVersion: "1"})
-		}
+		conn.Call(t, &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: "apache-kafka-java",
+			ClientSoftwareVersion: "1"})
 		_, response = conn.Call(t, &kmsg.EnvelopeRequest{
 			RequestData:      kmsg.NewRequestFormatter().AppendRequest(nil, q, 0)[4:],
 			RequestPrincipal: []byte(principal), ClientHostAddress: []byte(host)})
@@ -66,41 +62,36 @@ func TestTheControllerAuthorizesForwardedRequests(t *testing.T) {
 			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:alice",
 			Operation: kmsg.ACLOperationAlter, PermissionType: kmsg.ACLPermissionTypeAllow}}})
 	}
-	const java, allowed, denied = "apache-kafka-java", "\x0a\x00\x00\x07", "\x0a\x00\x00\x08"
+	const allowed, denied = "\x0a\x00\x00\x07", "\x0a\x00\x00\x08"
 	const unauthorized = kafka.ErrClusterAuthorizationFailed
 	describe, list := &kmsg.DescribeQuorumRequest{}, &kmsg.ListPartitionReassignmentsRequest{}
 	add := &kmsg.AddRaftVoterRequest{VoterDirectoryID: [16]byte{1}}
 	remove := &kmsg.RemoveRaftVoterRequest{VoterDirectoryID: [16]byte{1}}
 	for _, test := range []struct {
-		software, principal, host string
-		request                   kmsg.Request
-		want                      kafka.ErrorCode
+		principal, host string
+		request         kmsg.Request
+		want            kafka.ErrorCode
 	}{
-		{java, alice, allowed, describe, kafka.None},
-		{java, alice, denied, describe, unauthorized},
-		{java, alice, allowed, list, kafka.None},
-		{java, alice, denied, list, unauthorized},
+		{alice, allowed, describe, kafka.None},
+		{alice, denied, describe, unauthorized},
+		{alice, allowed, list, kafka.None},
+		{alice, denied, list, unauthorized},
 		// authorized, but a static quorum cannot add voters
-		{java, alice, allowed, add, kafka.ErrUnsupportedVersion},
-		{java, alice, denied, add, unauthorized},
-		{java, alice, allowed, remove, kafka.ErrUnsupportedVersion},
-		{java, alice, denied, remove, unauthorized},
-		{java, alice, string([]byte{1: 1, 15: 1}), list, kafka.None},
-		// A Java peer sends the address as raw bytes, so the 4 bytes of "1::1" mean 49.58.58.49.
-		{java, alice, "1::1", list, unauthorized},
-		{"", alice, "1::1", list, kafka.None},
-		{"", alice, "10.0.0.7", list, kafka.None},
-		{"", alice, "10.0.0.8", list, unauthorized},
-		{java, aliceByToken, allowed, &kmsg.CreateDelegationTokenRequest{Version: 3},
+		{alice, allowed, add, kafka.ErrUnsupportedVersion},
+		{alice, denied, add, unauthorized},
+		{alice, allowed, remove, kafka.ErrUnsupportedVersion},
+		{alice, denied, remove, unauthorized},
+		{alice, string([]byte{1: 1, 15: 1}), list, kafka.None},
+		{alice, "10.0.0.7", list, kafka.ErrInvalidRequest}, // text instead of bytes
+		{aliceByToken, allowed, &kmsg.CreateDelegationTokenRequest{Version: 3},
 			kafka.ErrDelegationTokenRequestNotAllowed},
 	} {
-		got := s.envelope(active, test.software, test.principal, test.host, test.request)
+		got := s.envelope(active, test.principal, test.host, test.request)
 		if got != test.want {
-			t.Errorf("%T from %q via %q: %v, want %v", test.request, test.host, test.software, got,
-				test.want)
+			t.Errorf("%T from %q: %v, want %v", test.request, test.host, got, test.want)
 		}
 	}
-	if got := s.envelope(other, java, alice, allowed, describe); got != kafka.ErrNotController {
+	if got := s.envelope(other, alice, allowed, describe); got != kafka.ErrNotController {
 		t.Errorf("DescribeQuorum at a follower: %v", got)
 	}
 }

@@ -8,10 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller"
-	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/metadata/record"
 	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
@@ -79,47 +77,6 @@ func TestVotersRejoinAtTheLatestLevel(t *testing.T) {
 		}
 		m.stop(3)
 	}
-}
-
-// Odradek 0.3 would ignore CIDR ranges in ACLs. It exits at a record type that it does not know.
-func TestRelease03CannotLoadTheLatestLevel(t *testing.T) {
-	for suffix, snapshotBytes := range map[string]string{".log": "1000000", ".checkpoint": "1"} {
-		m := newMembers(t)
-		m.add(false, nodeIDs(1, 2), 1, 2)
-		n := m.node[1]
-		suite.NoError(t, n.AddFlags(config.Entry{Name: config.MetadataSnapshotBytes,
-			Value: snapshotBytes}))
-		n.Kill()
-		m.agree(2, 1, 2)
-		if hasRecordUnknownTo03(t, n, suffix) {
-			t.Errorf("a %s file of a new cluster rules out a downgrade", suffix)
-		}
-		m.upgradeToLatest(n)
-		m.agree(2, 1, 2)
-		if !hasRecordUnknownTo03(t, n, suffix) {
-			t.Errorf("0.3 can load the %s files", suffix)
-		}
-	}
-}
-
-func hasRecordUnknownTo03(t *testing.T, n *server.Node, suffix string) bool {
-	const dir = kafka.MetadataTopic + "-0"
-	for _, name := range n.Disk().Names(dir) {
-		contents, _ := n.Disk().Contents(dir + "/" + name)
-		for strings.HasSuffix(name, suffix) && len(contents) > 0 {
-			b, rest, err := batch.Next(contents)
-			suite.NoError(t, err)
-			contents = rest
-			for records := b.Records(batch.Limits{}); !b.IsControl() && records.Next(); {
-				r, err := record.Parse(records.Record().Value)
-				suite.NoError(t, err)
-				if r.Key() > record.KeyClearELR {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
 
 // The node registers as a controller before the session of its broker process has expired.

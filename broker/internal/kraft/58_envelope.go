@@ -40,7 +40,10 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 		return reject(kafka.ErrNotController)
 	}
 	caller.ClientID = string(header.ClientID)
-	caller.Host = parseClientHost(body.ClientHostAddress, outer.Session.SoftwareName == "")
+	caller.Host, ok = parseClientHost(body.ClientHostAddress)
+	if !ok {
+		return reject(kafka.ErrInvalidRequest)
+	}
 	q := &session.Request{Header: header, Caller: &caller, Session: outer.Session}
 	if isQuorumRequest(header.Key) || header.Key == wire.KeyListPartitionReassignments ||
 		c.decisions[header.Key].Decide != nil { // ParseKmsg supports only some keys

@@ -263,7 +263,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	}
 	assert.That(c.deciding.Held() || c != c.manager.controller, "a proposal is made under the lock")
 	level := snapshot.MetadataLevel(c.image)
-	records = c.log.atomic(level, snapshot.WithBarrier(records))
+	records = c.log.atomic(level, records)
 	end := c.log.end() + kafka.Offset(len(records))
 	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.epoch,
 		Timestamp: c.manager.World.Clock.Wall()}
@@ -314,9 +314,6 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	}
 	c.log.awaitCommitted(t)
 	c.image = c.loader.image
-	if err := c.proposeBarrier(t); err != nil {
-		return err
-	}
 	return c.bootstrap(t)
 }
 

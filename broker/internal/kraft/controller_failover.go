@@ -60,7 +60,6 @@ func (c *activeController) writeFirstRecords(t *task.Task) bool {
 		func() error {
 			return c.propose(t, controller.ViewOf(c.manager.Context).At(c.image).AdoptFactors())
 		},
-		func() error { return c.proposeBarrier(t) },
 		func() error { return c.propose(t, c.beginGeneration(nil)) },
 	} {
 		for step() != nil {
@@ -73,12 +72,6 @@ func (c *activeController) writeFirstRecords(t *task.Task) bool {
 		}
 	}
 	return true
-}
-
-// proposeBarrier repeats snapshot.Barrier. Odradek 0.4 and Apache Kafka write none, neither when
-// they raise the level nor in their snapshots.
-func (c *activeController) proposeBarrier(t *task.Task) error {
-	return c.propose(t, snapshot.Barrier(snapshot.MetadataLevel(c.image)))
 }
 
 // abortOpenTransaction aborts any metadata transaction that the previous leader left open.

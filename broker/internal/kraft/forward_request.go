@@ -13,18 +13,9 @@ import (
 	"odradek/core/task"
 )
 
-// The form of a forwarded request depends on the controller's software. Legacy is Odradek 0.2 or
-// earlier, and direct means without an Envelope.
-//
-//	                                 Odradek    Legacy    Kafka
-//	a client's quorum request        Envelope   direct    Envelope
-//	any other request of a client    Envelope   Envelope  Envelope
-//	this node's own request          Envelope   Envelope  direct
-//	encoding of the client address   binary     text      binary
-//
-// This node's own requests go to Kafka without an Envelope, because Kafka does not know their
-// principal, acl.Node. Kafka authorizes a direct request by the connection's principal instead. To
-// send an Envelope, the connection's principal needs only CLUSTER_ACTION.
+// A forwarded request travels in an Envelope. The exception is this node's own request to Apache
+// Kafka, which does not know the principal acl.Node. Kafka authorizes a direct request by the
+// connection's principal instead. To send an Envelope, that principal needs only CLUSTER_ACTION.
 
 // forwardTo sends a request to a connected quorum leader, and returns the response and the tags of
 // its Envelope. The error is kafka.ErrNotController if the request can be retried. After any other
@@ -36,14 +27,13 @@ func (m *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Calle
 		return controller.ErrorResponse(caller, q, kafka.ErrUnsupportedVersion, kmsg.StringPtr(
 			"The active controller is too old for this request.")), tags, nil
 	}
-	legacy := leader.Software() == peer.Legacy
-	if legacy && isQuorumRequest(q.Key()) || m.isKafka(leader) && caller.Principal == acl.Node() {
+	if m.isKafka(leader) && caller.Principal == acl.Node() {
 		if response, err = leader.Request(t, q, deadline); isNotController(response) {
 			return nil, tags, kafka.ErrNotController
 		}
 		return response, tags, err
 	}
-	wrapped := newEnvelope(caller, q, version, legacy)
+	wrapped := newEnvelope(caller, q, version)
 	if wrapped == nil {
 		return controller.ErrorResponse(caller, q, kafka.ErrInvalidRequest, kmsg.StringPtr(
 			"A string in the request is too long.")), tags, nil
@@ -85,8 +75,7 @@ func isNotController(response kmsg.Response) bool {
 }
 
 // newEnvelope wraps q, encoded in the given version. It returns nil if a string is too long.
-func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16,
-	legacy bool) *kmsg.EnvelopeRequest {
+func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16) *kmsg.EnvelopeRequest {
 	defer q.SetVersion(q.GetVersion())
 	q.SetVersion(version)
 	e := kmsg.NewPtrEnvelopeRequest()
@@ -97,7 +86,7 @@ func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16,
 	}
 	e.RequestData = frame[4:]
 	e.RequestPrincipal = encodePrincipal(caller)
-	e.ClientHostAddress = encodeClientHost(caller.Host, legacy)
+	e.ClientHostAddress = encodeClientHost(caller.Host)
 	return e
 }
 

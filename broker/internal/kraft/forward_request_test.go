@@ -15,12 +15,10 @@ func TestEnvelopeCarriesTheCaller(t *testing.T) {
 		"fe80::1%eth0": string([]byte{0xfe, 0x80, 15: 1}), "": "\x00\x00\x00\x00",
 	} {
 		caller := &kafka.Caller{Principal: kafka.User("alice"), ByToken: true, Host: host}
-		for legacy, want := range map[bool]string{false: binary, true: host} {
-			e := newEnvelope(caller, &kmsg.DescribeQuorumRequest{}, 0, legacy)
-			if string(e.ClientHostAddress) != want ||
-				string(e.RequestPrincipal) != "\x00\x00\x05User\x06alice\x01\x00" {
-				t.Errorf("%s, legacy %v: %q at %q", host, legacy, e.RequestPrincipal, e.ClientHostAddress)
-			}
+		e := newEnvelope(caller, &kmsg.DescribeQuorumRequest{}, 0)
+		if string(e.ClientHostAddress) != binary ||
+			string(e.RequestPrincipal) != "\x00\x00\x05User\x06alice\x01\x00" {
+			t.Errorf("%s: %q at %q", host, e.RequestPrincipal, e.ClientHostAddress)
 		}
 	}
 }
@@ -28,7 +26,7 @@ func TestEnvelopeCarriesTheCaller(t *testing.T) {
 func TestFeatureErrorOfAnOlderControllerReachesTheClient(t *testing.T) {
 	const code = int16(kafka.ErrInvalidUpdateVersion)
 	q := &kmsg.UpdateFeaturesRequest{Version: 2}
-	header, _, err := wire.ParseRequestHeader(newEnvelope(&kafka.Caller{}, q, 1, false).RequestData)
+	header, _, err := wire.ParseRequestHeader(newEnvelope(&kafka.Caller{}, q, 1).RequestData)
 	if err != nil || header.Version != 1 {
 		t.Fatalf("forwarded version %d: %v", header.Version, err)
 	}

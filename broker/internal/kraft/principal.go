@@ -43,12 +43,9 @@ func parsePrincipal(bytes []byte) (c kafka.Caller, ok bool) {
 	return c, len(bytes) >= 2
 }
 
-// encodeClientHost returns the 4 or 16 bytes of an IP address, or its text for a legacy controller
-// (Odradek 0.2 or earlier). A host that is not an IP address is encoded as 0.0.0.0.
-func encodeClientHost(host string, legacy bool) []byte {
-	if legacy {
-		return []byte(host)
-	}
+// encodeClientHost returns the 4 or 16 bytes of an IP address. A host that is not an IP address is
+// encoded as 0.0.0.0.
+func encodeClientHost(host string) []byte {
 	address, err := netip.ParseAddr(host)
 	if err != nil {
 		address = netip.IPv4Unspecified()
@@ -56,13 +53,8 @@ func encodeClientHost(host string, legacy bool) []byte {
 	return address.Unmap().AsSlice()
 }
 
-// parseClientHost is the inverse of encodeClientHost. The length does not distinguish text from
-// binary: the text "1::1" is also the binary form of 49.58.58.49. Such bytes are read as text only
-// if maybeLegacy is set, which means that the sender skipped ApiVersions, as a legacy node does.
-func parseClientHost(bytes []byte, maybeLegacy bool) string {
-	address, isBinary := netip.AddrFromSlice(bytes)
-	if _, err := netip.ParseAddr(string(bytes)); !isBinary || maybeLegacy && err == nil {
-		return string(bytes)
-	}
-	return address.Unmap().String()
+// parseClientHost is the inverse of encodeClientHost.
+func parseClientHost(bytes []byte) (host string, ok bool) {
+	address, ok := netip.AddrFromSlice(bytes)
+	return address.Unmap().String(), ok
 }

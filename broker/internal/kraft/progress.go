@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/peer"
 	"odradek/core/protocol/dirstate"
@@ -140,11 +139,6 @@ func (m *Manager) needsKafkaFence() bool {
 // addProgress adds the state of the directories and the clock to a heartbeat.
 func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	report := m.store.HeartbeatReport()
-	// For an Odradek 0.3 controller, also set the full-disk flag. That version ignores the
-	// per-directory report, and takes the flag to mean that all directories are full.
-	if !m.store.HasHealthyDir() || slices.ContainsFunc(m.store.Dirs, (*storage.Dir).IsStalled) {
-		controller.ReportFullDisk(q)
-	}
 	if m.MetadataStalled {
 		report.Add(dirstate.Node, dirstate.Stalled)
 	}

@@ -105,8 +105,7 @@ func (k *Keeper) query(t *task.Task, w *witness, poll *walltime.Poll, deadline k
 		poll.Abstained++
 		return
 	}
-	// Odradek 0.5 also reports a disagreement for ordinary drift.
-	w.disagrees = reading.Status.Disagrees() && !reading.System.Agrees(k.Clock.System())
+	w.disagrees = reading.Status.Disagrees()
 	poll.Readings = append(poll.Readings, reading)
 }
 

@@ -41,11 +41,7 @@ type RepairClient struct {
 	Now func() kafka.Timestamp
 }
 
-var (
-	errIncompleteResponse = errors.New("the response is incomplete")
-	// ErrNotRecorded means that the controller cannot record a loss.
-	ErrNotRecorded = errors.New("the controller runs an earlier release, which records no losses")
-)
+var errIncompleteResponse = errors.New("the response is incomplete")
 
 func send[R kmsg.Response](t *task.Task, c *RepairClient, broker kafka.BrokerID, q kmsg.Request) (
 	none R, _ error) {
@@ -178,8 +174,6 @@ func (p *RepairPartition) accept(t *task.Task, loss ancestry.Loss) error {
 
 func acceptanceError(r *kmsg.ElectLeadersResponse) error {
 	switch code := kafka.ErrorCode(r.ErrorCode); {
-	case code == kafka.ErrInvalidRequest:
-		return ErrNotRecorded
 	case code != kafka.None:
 		return code
 	case len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1:

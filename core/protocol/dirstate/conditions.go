@@ -46,8 +46,8 @@ const (
 	// ClockBehindProducers means that the node rejects timestamps in the future, and that no other
 	// node confirms its clock.
 	ClockBehindProducers
-	// ClockFarOff accompanies ClockDisagrees and WrongClocks, except from Odradek 0.5, which reports
-	// those for ordinary drift too.
+	// ClockFarOff accompanies ClockDisagrees and WrongClocks. Without it, the commands of release 0.6
+	// report those only as warnings.
 	ClockFarOff
 )
 

@@ -15,9 +15,8 @@ type Tiers struct {
 	// once. Both are -1 until the leader has read the partition's manifest.
 	Remote, Total int64
 	// Copied is how much of the local log a new replica fetches.
-	Copied int64
-	// Exposure is nil if the leader runs Odradek 0.4.
-	Exposure *Exposure
+	Copied   int64
+	Exposure Exposure
 }
 
 // Exposure is what a partition would lose if all disks were lost now.
@@ -41,23 +40,20 @@ type Exposure struct {
 func (e *Exposure) IsOverdue() bool { return e != nil && e.WindowMs >= 0 && e.AgeMs > e.WindowMs }
 
 // IsTiered reports whether s is neither nil nor of a partition that is only backed up.
-func (s *Tiers) IsTiered() bool {
-	return s != nil && (s.Exposure == nil || !s.Exposure.BackupOnly)
-}
+func (s *Tiers) IsTiered() bool { return s != nil && !s.Exposure.BackupOnly }
 
 // backupOnlyFlag is a bit of the number that starts an Exposure.
 const backupOnlyFlag = 1
 
 // Write adds the sizes to the tagged fields of a partition.
 func (s Tiers) Write(tags *kmsg.Tags) {
-	numbers := []int64{s.Remote, s.Total, s.Copied}
-	if e := s.Exposure; e != nil {
-		var flags int64
-		if e.BackupOnly {
-			flags = backupOnlyFlag
-		}
-		numbers = append(numbers, flags, e.Records, e.Bytes, e.Unchecked, e.AgeMs, e.WindowMs)
+	e := s.Exposure
+	var flags int64
+	if e.BackupOnly {
+		flags = backupOnlyFlag
 	}
+	numbers := []int64{s.Remote, s.Total, s.Copied,
+		flags, e.Records, e.Bytes, e.Unchecked, e.AgeMs, e.WindowMs}
 	var field []byte
 	for _, number := range numbers {
 		field = binary.AppendVarint(field, number)
@@ -81,14 +77,12 @@ func ReadTiers(tags *kmsg.Tags) *Tiers {
 		return true
 	}
 	var s Tiers
-	if !read(&s.Remote, &s.Total, &s.Copied) {
+	var flags int64
+	e := &s.Exposure
+	if !read(&s.Remote, &s.Total, &s.Copied,
+		&flags, &e.Records, &e.Bytes, &e.Unchecked, &e.AgeMs, &e.WindowMs) {
 		return nil
 	}
-	var e Exposure
-	var flags int64
-	if read(&flags, &e.Records, &e.Bytes, &e.Unchecked, &e.AgeMs, &e.WindowMs) {
-		e.BackupOnly = flags&backupOnlyFlag != 0
-		s.Exposure = &e
-	}
+	e.BackupOnly = flags&backupOnlyFlag != 0
 	return &s
 }

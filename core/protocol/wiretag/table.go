@@ -99,11 +99,9 @@ const (
 	// Witnesses is a list of 16-byte IDs in DescribeCluster; see remote.WriteWitnesses.
 	Witnesses = 10_000
 
-	// DiskFull is empty, in a BrokerHeartbeat request. It reports a full disk to and from Odradek
-	// 0.3, which does not know DirStates.
-	DiskFull = 10_000
 	// FirstWrites is a uvarint in a BrokerHeartbeat request: the durable count of first writes in the
-	// broker's replica catalogue.
+	// broker's replica catalogue. Tag 10,000 of that request is taken: release 0.6 reads it as a full
+	// disk.
 	FirstWrites = 10_004
 
 	// Usage is in an AssignReplicasToDirs request without directories, and holds a healer.UsageReport.

@@ -178,10 +178,7 @@ func repairImpact(plans []*tiered.RepairPlan) (impact safety.Impact) {
 }
 
 func (r *repairing) apply(t *task.Task, p *tiered.RepairPlan) error {
-	err := p.Record(t)
-	if errors.Is(err, tiered.ErrNotRecorded) {
-		fmt.Fprintf(r.c.Err, "warning: %v, so applications will not learn of it\n", err)
-	} else if err != nil {
+	if err := p.Record(t); err != nil {
 		return err
 	}
 	return p.Apply(t)

@@ -127,7 +127,7 @@ func invalidSnapshot(op *chance.Stream) kmsg.Request {
 func invalidEnvelope(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrEnvelopeRequest()
 	q.RequestPrincipal = []byte("\x00\x00\x05User\x02a\x00\x00")
-	q.ClientHostAddress = []byte("localhost")
+	q.ClientHostAddress = []byte{127, 0, 0, 1}
 	inner := kmsg.Request(&kmsg.FetchRequest{Version: 11})
 	if op.OneIn(2) {
 		inner = kmsg.NewPtrCreateTopicsRequest()
