@@ -32,7 +32,7 @@ import (
 // the request is a retry (wiretag.Repeated), that error therefore bumps the partition epoch. A
 // delayed earlier attempt then fails, and a deposed controller, whose successor may have accepted
 // that attempt, cannot commit the rejection.
-// A leader or controller that runs Apache Kafka, or Odradek 0.4 or earlier, lacks this protection.
+// A leader or controller that runs Apache Kafka lacks this protection.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,

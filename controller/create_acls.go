@@ -137,8 +137,8 @@ func (v View) CheckNetworkACLs() error {
 	if level >= networkACLsFrom || !v.Image.ACLs().HasNetworks() {
 		return nil
 	}
-	return errors.New("ACLs with a CIDR range as their host apply on this node, but Odradek 0.3 " +
-		"and Apache Kafka before 4.4 ignore them; review them with `odradek acls list`")
+	return errors.New("ACLs with a CIDR range as their host apply on this node, but Apache Kafka " +
+		"before 4.4 and Odradek 0.3 ignored them; review them with `odradek acls list`")
 }
 
 func (v View) hasACL(e acl.Entry) bool {

@@ -66,8 +66,8 @@ func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka
 	return kafka.None, nil
 }
 
-// controllerOnly returns a node's controller registration if that may be its latest. If Apache Kafka
-// wrote it, it does not name the fenced broker registration that it replaces.
+// controllerOnly returns a node's controller registration if that may be its latest. If Apache
+// Kafka wrote it, it does not name the fenced broker registration that it replaces.
 func (v View) controllerOnly(id kafka.BrokerID) *record.RegisterControllerRecord {
 	c, b := v.Image.Controller(id), v.Image.Broker(id)
 	if c == nil || b == nil || isFormerBroker(v.Image, id) {

@@ -11,8 +11,8 @@ import (
 
 // A node that changes its roles leaves its old registration in the metadata, and a snapshot does
 // not show which of the two is newer. A controller registration therefore names the broker
-// registration that it replaces. It does so in a feature, which the snapshots of Apache Kafka and
-// of earlier releases preserve.
+// registration that it replaces. It does so in a feature, which the snapshots of Apache Kafka
+// preserve.
 
 // replacementOf returns the feature that names a broker registration. It lacks OwnFeaturePrefix,
 // because the node may run Apache Kafka.

@@ -39,7 +39,7 @@ func defaultDirectory(b *image.Broker) record.UUID {
 }
 
 // isSingleDir reports whether features are those of an Odradek broker with one log directory. Such
-// a broker has no offline replicas, and before 0.3 it cannot send AssignReplicasToDirs.
+// a broker has no offline replicas.
 func isSingleDir(features []record.Feature) bool {
 	return rangeOf(features, LogDirsFeature).Max == 0 && slices.ContainsFunc(features,
 		func(f record.Feature) bool { return strings.HasPrefix(f.Name, OwnFeaturePrefix) })

@@ -126,29 +126,6 @@ func TestCordonedBrokerGetsNoReplicas(t *testing.T) {
 	}
 }
 
-func TestOnlyABrokerThatHonoursCordonsCanBeCordoned(t *testing.T) {
-	for _, test := range []struct {
-		level          int16
-		feature, value string
-		want           kafka.ErrorCode
-	}{{30, DurableFeature, "*", kafka.ErrInvalidConfig}, {30, DurableFeature, "", kafka.None},
-		{33, DurableFeature, "*", kafka.None}, {30, "kraft.version", "*", kafka.None}} {
-		c, r := withTwoDirs(t), registrationWith(1, 101)
-		r.Features = []record.Feature{{Name: MetadataVersionFeature, Min: 7, Max: test.level},
-			{Name: ShareVersionFeature, Max: 1}, {Name: test.feature, Max: 1}}
-		c.apply(r)
-		_, response := IncrementalAlterConfigs(c.view, &kafka.Caller{},
-			&kmsg.IncrementalAlterConfigsRequest{
-				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-					ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1",
-					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-						{Name: config.CordonedLogDirs, Value: &test.value}}}}})
-		if code := kafka.ErrorCode(response.Resources[0].ErrorCode); code != test.want {
-			t.Errorf("%+v: %v", test, code)
-		}
-	}
-}
-
 func TestACordonOutsideLogDirsIsReported(t *testing.T) {
 	c := withTwoDirs(t)
 	dir, _, _ := c.view.Layers().BrokerValue(config.LogDir)

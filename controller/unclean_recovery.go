@@ -37,8 +37,8 @@ import (
 // last candidate. It is long enough for machines that boot together after a power outage.
 const RecoveryTimeout = time.Minute
 
-// logReportBytes is the size of an encoded LogReport without its high watermark.
-const logReportBytes = 4 + 3*8
+// logReportBytes is the size of an encoded LogReport.
+const logReportBytes = 4 + 4*8
 
 // LogReport describes a replica's log for unclean recovery.
 type LogReport struct {
@@ -48,7 +48,7 @@ type LogReport struct {
 	EpochStart kafka.Offset
 	// The log holds the offsets [Start, End). End is NoOffset if the log is missing or corrupt.
 	Start, End kafka.Offset
-	// HighWatermark may lag after a crash. It is 0 from Odradek 0.4 and earlier.
+	// HighWatermark may lag after a crash.
 	HighWatermark kafka.Offset
 }
 
@@ -68,10 +68,7 @@ func logReportOf(p *kmsg.AlterPartitionRequestTopicPartition) (r LogReport, foun
 		}
 		offset := func(at int) kafka.Offset { return kafka.Offset(binary.BigEndian.Uint64(value[at:])) }
 		r, found = LogReport{LastEpoch: kafka.LeaderEpoch(binary.BigEndian.Uint32(value)),
-			EpochStart: offset(4), Start: offset(12), End: offset(20)}, true
-		if len(value) >= logReportBytes+8 {
-			r.HighWatermark = offset(logReportBytes)
-		}
+			EpochStart: offset(4), Start: offset(12), End: offset(20), HighWatermark: offset(28)}, true
 	})
 	return r, found
 }
@@ -96,7 +93,7 @@ func (v View) lastCandidates(p *image.Partition) []kafka.BrokerID {
 	return p.LastKnownELR
 }
 
-// neverReports reports whether a broker lacks RecoveryFeature, like Kafka and Odradek before 0.3.
+// neverReports reports whether a broker lacks RecoveryFeature, as Apache Kafka does.
 func (v View) neverReports(id kafka.BrokerID) bool {
 	return v.Image.Broker(id) != nil && !v.hasFeature(id, RecoveryFeature)
 }

@@ -32,9 +32,8 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 	case before == nil:
 		return previous == UncleanEpoch
 	case previous < 0:
-		// The broker sent no epoch; Odradek before 0.3 never sends one. The restart is clean only if the
-		// previous process had DurableFeature and the new process is not Apache Kafka, which does not
-		// replay Odradek's journal.
+		// The broker sent no epoch. The restart is clean only if the previous process had DurableFeature
+		// and the new process is not Apache Kafka, which does not replay Odradek's journal.
 		return !v.hasFeature(id, DurableFeature) || registeredByKafka(featuresOf(request))
 	}
 	// An epoch above the registered one also counts as clean: the log directory can be newer than the

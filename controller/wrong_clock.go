@@ -12,8 +12,8 @@ import (
 
 // A broker whose clock is wrong applies no retention, so its partitions get other leaders. It stays
 // in the ISR, because replication does not depend on the clock. Once the clock is correct, the
-// partitions return with the next preferred leader election. Under a controller of Apache Kafka or
-// Odradek 0.4, they do not move at all.
+// partitions return with the next preferred leader election. Under an Apache Kafka controller they
+// do not move at all.
 
 func (s *Sessions) hasWrongClock(id kafka.BrokerID) bool {
 	return s.Impaired(id).Of(dirstate.Clock) != 0

@@ -131,7 +131,7 @@ func HasNetworks(entries []acl.Entry) bool {
 }
 
 // IgnoresNetworks reports whether a broker with these features stores ACLs with CIDR ranges but
-// never matches them, as Odradek 0.3 and Apache Kafka before 4.4 do.
+// never matches them, as Apache Kafka before 4.4 does.
 func IgnoresNetworks(features map[string]Feature) bool {
 	return features[MetadataVersion].Max < networkACLsFrom
 }

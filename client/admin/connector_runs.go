@@ -195,8 +195,8 @@ func (t storedTask) describe(alive bool) connectapi.TaskState {
 		Losses: &t.Task.Losses, Halted: t.Task.Halted, FailedParts: t.Task.Parts}
 	if !alive {
 		s.State.State = connectapi.Unassigned
-		s.Trace = strings.TrimSpace("the process has stopped reporting: it was killed, cannot reach " +
-			"the cluster, or is older than release 0.6\n" + s.Trace)
+		s.Trace = strings.TrimSpace("the process has stopped reporting: it was killed, or cannot " +
+			"reach the cluster\n" + s.Trace)
 	}
 	return s
 }

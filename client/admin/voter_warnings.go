@@ -68,7 +68,7 @@ func (h *Health) voterCandidates() map[int32]Endpoint {
 	for _, b := range h.Brokers {
 		if q := b.Quorum.State; q != nil {
 			encoded, _ := wiretag.Read(&q.UnknownTags, wiretag.Controllers)
-			_ = json.Unmarshal(encoded, &controllers) // Apache Kafka and release 0.5 list none
+			_ = json.Unmarshal(encoded, &controllers) // Apache Kafka lists none
 		}
 	}
 	q := h.Quorum.State

@@ -2,7 +2,7 @@
 // reassignments that it describes, and survives a controller failover.
 //
 // The entries are configs of brokers with negative IDs. No such broker exists, so clients can
-// neither see nor change them, while Apache Kafka and earlier releases accept the records.
+// neither see nor change them, while Apache Kafka accepts the records.
 //
 //	broker         key                       value
 //	-100           default.mode              the mode of a cluster that was created with a healer
@@ -16,8 +16,8 @@
 // The last byte of a topic's ID selects the broker of a mark, and with the partition added, that of
 // a debt. This keeps each config small. Readers ignore an entry that they cannot parse.
 //
-// A new record type would stop Apache Kafka and earlier releases. A cluster-wide setting would make
-// every broker reconfigure all its partitions for each move. Metadata backups omit the ledger.
+// A new record type would stop Apache Kafka. A cluster-wide setting would make every broker
+// reconfigure all its partitions for each move. Metadata backups omit the ledger.
 //
 // The package is deterministic. Package healer writes the entries.
 package ledger

@@ -29,8 +29,7 @@ import (
 // A move copies CRCs and checksums instead of computing new ones, so corruption in the source or in
 // the copy is later detected and repaired like any other.
 //
-// The name of an incomplete copy ends in -delete, so Apache Kafka and Odradek 0.2 also remove it at
-// startup.
+// The name of an incomplete copy ends in -delete, so Apache Kafka also removes it at startup.
 const (
 	moveInfix      = ".move"
 	transientInfix = moveInfix + "tmp"

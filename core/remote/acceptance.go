@@ -11,7 +11,7 @@ import (
 )
 
 // AcceptanceElection is the election type of an ElectLeaders request whose topics have an
-// Acceptance. Apache Kafka and Odradek 0.4 reject it.
+// Acceptance. Apache Kafka rejects it.
 const AcceptanceElection = 100
 
 // Acceptance makes the controller record losses of a topic. A partition that has lost its tail also

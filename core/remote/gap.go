@@ -14,7 +14,7 @@ import (
 // transactions.
 
 // gapMark is the upper half of Name.Random in a gap. Unlike a field of the manifest, a name
-// survives a leader of an earlier release, and the loss of the manifest.
+// survives the loss of the manifest.
 const gapMark = 0xffff_0000
 
 // IsGap reports whether a segment stands for lost records.

@@ -18,8 +18,7 @@ import (
 //	chunk               | end offset  | max timestamp | -size   | checksum |
 //
 // To a reader that knows no index, a chunk is a transaction that ends at a negative offset, and so
-// affects no record. Such a reader can therefore share the bucket. In the trailer, the index costs
-// no extra object, and it survives a release that rewrites manifests without knowing it.
+// affects no record. In the trailer, the index costs no extra object.
 //
 // A chunk's checksum covers the object from its start. Continuing the last one over the trailer
 // gives the checksum in the manifest, which verifies the trailer without the batches.

@@ -1,5 +1,5 @@
 # Fails if going from $INSTALLED brokers (empty if unknown) to $WANTED removes a voter or a replica.
-# It uses only shell builtins and commands of release 0.3, because image.tag may select that release.
+# It uses only shell builtins and commands of release 0.6, because image.tag may select that release.
 installed=${INSTALLED:-0}
 tab=$(printf '\t')
 
@@ -63,7 +63,6 @@ if [ "$last" -lt 3 ]; then fewer=" --allow-fewer-replicas"; fi
 id=$last
 while [ "$id" -ge "$WANTED" ]; do
   case $hosting in *,"$id",*)
-    # Up to release 0.4, draining two brokers in a row moves replicas back to the first.
     reject "broker $id still hosts partitions." "Remove one broker at a time:
   1. $IN_POD odradek cluster drain $last --execute$fewer
   2. Upgrade with replicas=$last.

@@ -29,7 +29,7 @@ clusterDomain: cluster.local
 recovery:
   # The ordinals of the voters that have lost their volumes, if they are a majority. Follow
   # "Recover from lost volumes" in docs/operate/kubernetes.md. It takes effect once: before another
-  # recovery, the pods must have run without it. The image must be later than release 0.5.
+  # recovery, the pods must have run without it.
   lostVoters: []
 
 # Broker settings, such as `num.partitions: 6`. A change causes a rolling restart. They are stored

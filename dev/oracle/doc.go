@@ -5,7 +5,7 @@
 // `oracle record` requires a fresh single-node Apache Kafka 4.4 with the settings printed by
 // `oracle settings`. `oracle compare` requires a fresh broker with the same settings, and exits
 // with status 1 if the comparison fails. Use a disposable broker: some scripts raise
-// metadata.version to Kafka 4.4's, which cannot be undone and which Odradek 0.3 cannot run.
+// metadata.version to Kafka 4.4's, which cannot be undone and which Kafka 4.3 cannot run.
 //
 // The command must never start, stop or configure a broker, or depend on where one is installed.
 //

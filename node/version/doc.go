@@ -13,6 +13,6 @@
 // standalone node with a journal. Format 2 adds transactions, clusters and odradek.log-states.
 // Format 3 adds several directories, deferred logs, share state, and stored broker epochs and high
 // watermarks. Format 4 is written only while a log has records that are only in tiered storage.
-// Format 5 adds the replica catalogue, which 0.4 and Apache Kafka ignore. State format 2 adds the
+// Format 5 adds the replica catalogue, which Apache Kafka ignores. State format 2 adds the
 // manifest topic and entries in offset metadata, which 0.3 ignores.
 package version

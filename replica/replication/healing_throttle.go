@@ -14,7 +14,6 @@ import (
 // The leader throttles the healer's moves, which the ledger lists, so no setting can be left
 // behind. Every leader derives the same shares from the metadata. The rate thus holds for each
 // sender and each receiver without coordination, and is not divided among idle shards.
-// Release 0.4 does not throttle these moves, so they should finish before a downgrade.
 //
 // A move's share is the rate divided by the number of moves that its leader sends or its target
 // receives, whichever is greater. The cost is that the share of a stalled move stays unused.

@@ -18,7 +18,7 @@ import (
 //
 // Some histories leave the same evidence as harmless ones, and go undetected:
 //   - A snapshot of the last process is restored, and the controller has no later count of first
-//     writes: there was none, it was not delivered, or the controller runs 0.4 or Apache Kafka.
+//     writes: there was none, it was not delivered, or the controller runs Apache Kafka.
 //     That looks like a crash at the time of the snapshot.
 //   - A snapshot of a data disk is restored after the same process has crashed.
 //   - All disks of a standalone node, or of a whole cluster, are restored.

@@ -15,16 +15,15 @@ import (
 )
 
 // A node that has had several directories lists them in an inventory file before it opens any
-// partition. The inventory shows which directories were removed or have returned, also to releases
-// without a replica catalogue. It is next to the metadata log, and has one "ID state" line per
-// directory.
+// partition. The inventory shows which directories were removed or have returned. It is next to
+// the metadata log, and has one "ID state" line per directory.
 const (
 	inventoryName = "odradek.log-dirs"
 	// inventoryEntriesMax is the inventory length at which retired directories are no longer listed.
 	inventoryEntriesMax = 1024
 	inventoryBytesMax   = 1 << 20
 	// inventoryChecksum is the file's first line, which holds the checksum. It has the form of a
-	// retired directory's entry, so that Odradek 0.3, which predates the checksum, can read the file.
+	// retired directory's entry.
 	inventoryChecksum = textsum.Placeholder + "AAAAAAA " + dirRetired + "\n"
 )
 

@@ -244,7 +244,7 @@ func TestClockErrorsDoNotShortenATransaction(t *testing.T) {
 func TestTokenExpiresByTheEarliestClock(t *testing.T) {
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	active, _, _ := s.roles()
-	s.envelope(active, "", alice, "10.0.0.7",
+	s.envelope(active, alice, clientHost,
 		&kmsg.CreateDelegationTokenRequest{Version: 3, MaxLifetimeMillis: 90_000})
 	active.MissetClock(10 * time.Minute)
 	s.world.RunFor(80 * time.Second)

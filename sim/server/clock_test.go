@@ -214,7 +214,7 @@ func TestWrongClocksLeaveTheBucketAlone(t *testing.T) {
 func TestWrongClocksKeepTokens(t *testing.T) {
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	active, _, _ := s.roles()
-	s.envelope(active, "", alice, "10.0.0.7", &kmsg.CreateDelegationTokenRequest{Version: 3})
+	s.envelope(active, alice, clientHost, &kmsg.CreateDelegationTokenRequest{Version: 3})
 	for _, n := range s.nodes {
 		n.MissetClock(year)
 	}
@@ -284,7 +284,7 @@ func TestTokenFromAClockInTheFutureExpires(t *testing.T) {
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	clockTest{s}.misset(year, false, s.nodes...)
 	active, _, _ := s.roles()
-	s.envelope(active, "", alice, "10.0.0.7",
+	s.envelope(active, alice, clientHost,
 		&kmsg.CreateDelegationTokenRequest{Version: 3, MaxLifetimeMillis: 90_000})
 	clockTest{s}.misset(-year, false, s.nodes...)
 	s.world.RunFor(time.Minute)

@@ -21,6 +21,9 @@ const (
 	aliceByToken = "\x00\x00\x05User\x06alice\x01\x00"
 )
 
+// clientHost is the address 10.0.0.7 in an Envelope.
+const clientHost = "\x0a\x00\x00\x07"
+
 // envelope forwards a flexible-version request in an Envelope, as an Apache Kafka broker does. It
 // returns the Envelope's error code or, if that is NONE, the inner response's error code.
 func (r *rig) envelope(to *server.Node, principal, host string, q kmsg.Request) kafka.ErrorCode {
@@ -62,7 +65,7 @@ func TestTheControllerAuthorizesForwardedRequests(t *testing.T) {
 			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Principal: "User:alice",
 			Operation: kmsg.ACLOperationAlter, PermissionType: kmsg.ACLPermissionTypeAllow}}})
 	}
-	const allowed, denied = "\x0a\x00\x00\x07", "\x0a\x00\x00\x08"
+	const allowed, denied = clientHost, "\x0a\x00\x00\x08"
 	const unauthorized = kafka.ErrClusterAuthorizationFailed
 	describe, list := &kmsg.DescribeQuorumRequest{}, &kmsg.ListPartitionReassignmentsRequest{}
 	add := &kmsg.AddRaftVoterRequest{VoterDirectoryID: [16]byte{1}}

@@ -33,9 +33,9 @@ const (
 // fixed, so a quorum that restarts on empty disks creates a second history with the same ID.
 type historyCase struct {
 	dynamic, snapshots bool
-	// released simulates Odradek 0.3 and earlier: directories lack the history file, and peers do not
-	// report which history they have.
-	released bool
+	// fromKafka simulates Apache Kafka: directories lack the history file, and peers do not report
+	// which history they have.
+	fromKafka bool
 }
 
 // untaggedNetwork makes a node's peers respond as Apache Kafka would, without reporting their
@@ -69,7 +69,7 @@ func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.B
 	if c.snapshots {
 		settings.Settings.Flags = []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "300"}}
 	}
-	if c.released {
+	if c.fromKafka {
 		settings.Boots = func(w *env.World) { w.Network = untaggedNetwork{w.Network} }
 	}
 	m.addNodes(settings, ids...)
@@ -183,13 +183,14 @@ func TestEmptyMajorityDoesNotOverwriteMetadata(t *testing.T) {
 			m.world.RunFor(5 * time.Second)
 		}
 		for _, id := range nodeIDs(3, 4) {
-			if c.released {
+			if c.fromKafka {
 				m.node[id].Disk().RemoveAll(historyFile)
 			}
 			state := m.files(id, metadataDir+"/quorum-state")
 			m.stopsUnchanged(id)
 			m.stopsUnchanged(id)
-			if !c.released && !maps.EqualFunc(state, m.files(id, metadataDir+"/quorum-state"), bytes.Equal) {
+			after := m.files(id, metadataDir+"/quorum-state")
+			if !c.fromKafka && !maps.EqualFunc(state, after, bytes.Equal) {
 				t.Errorf("node %d has changed its election state", id)
 			}
 		}

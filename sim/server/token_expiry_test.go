@@ -17,7 +17,7 @@ func TestExpiredTokensAreRemovedWithoutRequests(t *testing.T) {
 	for _, lifetime := range []time.Duration{30 * time.Second, 90 * time.Second, time.Hour} {
 		create := &kmsg.CreateDelegationTokenRequest{Version: 3,
 			MaxLifetimeMillis: lifetime.Milliseconds()}
-		if code := s.envelope(active, "", alice, "10.0.0.7", create); code != kafka.None {
+		if code := s.envelope(active, alice, clientHost, create); code != kafka.None {
 			t.Fatalf("CreateDelegationToken: %v", code)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 // directories and a controlled shutdown count like a first write.
 
 // firstWritesPrefix and the count form a feature name, which the metadata snapshots of Apache
-// Kafka and of earlier releases preserve.
+// Kafka preserve.
 const firstWritesPrefix = controller.OwnFeaturePrefix + "first.writes."
 
 // firstWritesReport is the highest count in the heartbeats of one registration.

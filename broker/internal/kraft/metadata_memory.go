@@ -25,7 +25,7 @@ import (
 
 // A node cannot reject metadata that is committed, so the active controller limits it for all
 // nodes. It estimates each node's memory from the image, and brokers register their limits.
-// A controller that runs Apache Kafka or Odradek 0.4 enforces no limit.
+// A controller that runs Apache Kafka enforces no limit.
 const (
 	// memoryFeature describes a broker and is never finalized. Its maximum level is the broker's limit
 	// in units of memoryUnit, rounded down.

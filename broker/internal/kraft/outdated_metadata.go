@@ -47,7 +47,7 @@ func (c *activeController) beginFork() []record.Record {
 // beginGeneration returns the records that move leader epochs and producer IDs into the range of
 // the quorum's generation, or nil if they are already there. If voters were just lost, they also
 // discard the ISRs, which may be outdated. A cluster that Odradek 0.3 has forked begins its
-// generation much later, during a rolling upgrade, and keeps its ISRs.
+// generation much later, after its upgrade, and keeps its ISRs.
 func (c *activeController) beginGeneration(lost []kafka.BrokerID) (records []record.Record) {
 	current, epoch := c.image, c.log.epoch()
 	if current.NextProducerID() >= firstProducerID(epoch) {

@@ -26,9 +26,7 @@ const metaPropertiesBytesMax = 64 << 10
 // dataOnlyProperty marks a directory that was formatted while another one held the metadata log.
 const dataOnlyProperty = membershipPrefix + "data.only"
 
-// checksumProperty holds the file's checksum. It is a key rather than a comment because Odradek 0.3
-// drops keys with membershipPrefix when it rewrites the file, but would keep a comment, whose
-// checksum would then be stale.
+// checksumProperty holds the file's checksum.
 const checksumProperty = membershipPrefix + "checksum"
 
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.

@@ -45,8 +45,7 @@ type Config struct {
 }
 
 // Settings returns the group configs. Odradek omits its own extension configs unless they are set
-// or requested by name, so a second request asks for them by name. In Odradek 0.3 they include the
-// dead-letter configs.
+// or requested by name, so a second request asks for them by name.
 func (c *Client) Settings(ctx context.Context, name string) (map[string]Config, error) {
 	configs, err := describeConfigs(ctx, c.kafka, name, nil)
 	if err != nil {

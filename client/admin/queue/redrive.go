@@ -73,7 +73,6 @@ type redrive struct {
 // Redrive republishes a queue's pending dead letters to their source partitions. Each job is
 // committed together with the progress, so no failure, repetition or concurrent call commits a job
 // twice. It skips a job that can never be republished as it is, and stops at any other error.
-// Release 0.3 shares the progress but uses no transactions, so it must not run at the same time.
 // Cancellation takes effect between batches.
 //
 // A broker that fails can write two dead letters for one job. Redrive drops the second only if the

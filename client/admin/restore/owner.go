@@ -129,7 +129,7 @@ func (c *Client) IsOwner(t *task.Task, owner remote.Owner) (bool, error) {
 }
 
 func errUnsupported(role string) error {
-	return fmt.Errorf("the %s runs Apache Kafka, or an earlier release of Odradek; "+
+	return fmt.Errorf("the %s runs Apache Kafka, or a release of Odradek before 0.6; "+
 		"upgrade all nodes", role)
 }
 

@@ -22,7 +22,7 @@ const (
 
 // ErrNoHealer means that the cluster cannot heal itself.
 var ErrNoHealer = errors.New("this cluster has no self-healing: it is a standalone node, or its " +
-	"active controller runs Apache Kafka or Odradek 0.4 or earlier")
+	"active controller runs Apache Kafka")
 
 // Healer prepares changes to the self-healing of a cluster.
 type Healer struct {

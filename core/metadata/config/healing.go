@@ -23,7 +23,7 @@ func healingDefinitions() []Definition {
 				" evens out topics, bytes and leaders. With plan it only shows the moves. The default is" +
 				" plan in a cluster that Apache Kafka or Odradek 0.4 or earlier created, and while any" +
 				" node's properties forbid moves. Settings of Confluent's balancer that restrict moves" +
-				" count as forbidding them. While any node runs Kafka or such a release, repair and" +
+				" count as forbidding them. While any node runs Kafka, repair and" +
 				" balance act as plan. If you put a cluster.healing setting in a properties file, do so" +
 				" on every node."},
 		{Name: healingconfig.Delay, Type: Long, Default: "900000", Importance: High,

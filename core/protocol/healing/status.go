@@ -121,7 +121,7 @@ type ObstacleKind string
 
 // The kinds of obstacles.
 const (
-	// MixedVersions means that a node runs Apache Kafka or an earlier release.
+	// MixedVersions means that Apache Kafka or a release without a healer has registered a node.
 	MixedVersions ObstacleKind = "mixed_versions"
 	// MassFailure means that too many brokers are down at once.
 	MassFailure ObstacleKind = "mass_failure"
@@ -169,7 +169,7 @@ func (s *Status) Write(r *kmsg.DescribeQuorumResponse) {
 }
 
 // ReadStatus returns the status in a response. It returns nil if the responder has no healer: it is
-// a standalone node, Apache Kafka or an earlier release, or does not lead the quorum.
+// a standalone node or Apache Kafka, or does not lead the quorum.
 func ReadStatus(r *kmsg.DescribeQuorumResponse) *Status {
 	encoded, _ := wiretag.Read(&r.UnknownTags, wiretag.Healing)
 	var s *Status

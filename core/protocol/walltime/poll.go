@@ -23,7 +23,7 @@ type Reading struct {
 type Poll struct {
 	// Requests counts the requests.
 	Requests int
-	// Abstained counts the responses without a Reading, from Apache Kafka or Odradek 0.4.
+	// Abstained counts the responses without a Reading, from Apache Kafka.
 	Abstained int
 	Readings  []Reading
 }

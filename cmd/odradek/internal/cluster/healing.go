@@ -25,7 +25,7 @@ disks, repairs rack diversity and can balance the cluster. Without a subcommand,
 "odradek cluster healing status".
 
 All subcommands need Describe on the cluster. Changes also need AlterConfigs, and unpin needs Alter.
-They fail for a standalone node, Apache Kafka, and Odradek 0.4 or earlier.`,
+They fail for a standalone node and for Apache Kafka.`,
 		Example: cli.Examples(
 			"odradek cluster healing",
 			"odradek cluster healing mode balance",

@@ -64,7 +64,7 @@ func (r *OffsetCommit) AppendValue(dst []byte) []byte {
 }
 
 // appendTopicID appends the topic ID to a value of version 1, which has no field for it. Without
-// it, a recreated topic could inherit the offset. Kafka and release 0.4 ignore trailing bytes.
+// it, a recreated topic could inherit the offset. Kafka ignores trailing bytes.
 func (v *OffsetCommitValue) appendTopicID(dst []byte) []byte {
 	if v.TopicID.IsZero() {
 		return dst

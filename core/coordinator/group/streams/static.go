@@ -7,8 +7,6 @@ import (
 	"odradek/core/kafka"
 )
 
-// A coordinator of Odradek 0.3 rejects a static member, which then stops.
-
 // staticMember returns the member that holds a heartbeat's instance ID, or nil. The rejection is
 // nil if that member is the sender.
 func (g *Group) staticMember(q *kmsg.StreamsGroupHeartbeatRequest) (*member, *Rejection) {

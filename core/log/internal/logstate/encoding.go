@@ -20,11 +20,10 @@ const (
 	firstCompactedVersion     = 2
 	FirstTransactionalVersion = 3
 	// deferredVersion has the layout of version 3 and marks a deferred log, whose directory may not
-	// exist yet. Odradek 0.2 would report that directory as lost; the new version number makes it
-	// reject the State instead.
+	// exist yet.
 	deferredVersion = 4
 	// offloadedVersion appends OffloadedEnd to the layout of version 3. Only logs with records in
-	// remote storage have it, so that releases without tiered storage reject just those.
+	// remote storage have it.
 	offloadedVersion = 5
 	// packedVersion wraps a State of an earlier version that has no producers. The version is followed
 	// by the sizes of that State and of the packed producers, and then by these two.

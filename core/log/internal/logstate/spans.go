@@ -12,8 +12,7 @@ import (
 //
 // The position has 32 bits, and is negated for the durable point.
 //
-// The negative offset matches no segment, so earlier releases skip the record. They omit it from
-// the State of any log that they open, and so never leave a wrong digest behind.
+// The negative offset tells it from a checksum record.
 
 // spanCount returns the number of records that writer.spans writes.
 func (s *State) spanCount() int {

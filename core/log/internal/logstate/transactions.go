@@ -15,11 +15,10 @@ import (
 //
 // The last list also has a checksum record for each non-empty, verified .txnindex. Such a record
 // reuses the four fields of an aborted transaction for the entry count, the segment's base offset,
-// checksumMark and the checksum. Odradek 0.2 and 0.3, which have no checksums, read it as a
-// transaction that ends before the first segment, and skip it.
+// checksumMark and the checksum.
 //
-// A segment's producer.SnapshotSum is a checksum record too, which Odradek 0.4 skips because no
-// .txnindex has its entry count. The records of both kinds are in the order of their segments.
+// A segment's producer.SnapshotSum is a checksum record too. The records of both kinds are in the
+// order of their segments.
 
 // checksumMark replaces the last offset in a checksum record.
 const checksumMark = -1
