@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -9,11 +10,40 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/protocol/healing"
 )
 
 func kafka39Features() []record.Feature {
 	return []record.Feature{{Name: MetadataVersionFeature, Min: 1, Max: 21},
 		{Name: "kraft.version", Max: 1}}
+}
+
+func TestEarlierNodes(t *testing.T) {
+	kafka44 := append(ClusterFeatures(), record.Feature{Name: "kraft.version", Max: 1})
+	withHealing := func(level int16) []record.Feature {
+		return append(slices.Clip(kafka44), record.Feature{Name: healing.Feature, Max: level})
+	}
+	for name, test := range map[string]struct {
+		features []record.Feature
+		want     int
+	}{
+		"Kafka 3.9":          {kafka39Features(), 0},
+		"Kafka 4.4":          {kafka44, 0},
+		"standalone":         {Features(), 0},
+		"this release":       {withHealing(healing.GrowthLevel), 0},
+		"Odradek 0.5 or 0.6": {withHealing(1), 2},
+		"Odradek 0.2": {[]record.Feature{{Name: MetadataVersionFeature, Min: 7, Max: 30},
+			{Name: "kraft.version", Max: 1}}, 2},
+	} {
+		const self = 3
+		v := View{Image: image.Empty()}.with([]record.Record{
+			&record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1, Features: test.features},
+			&record.RegisterControllerRecord{ControllerID: 2, Features: test.features},
+			&record.RegisterBrokerRecord{BrokerID: self, BrokerEpoch: 2, Features: test.features}})
+		if got := EarlierNodes(v.Image, self); len(got) != test.want {
+			t.Errorf("%s: got %+v, want %d nodes", name, got, test.want)
+		}
+	}
 }
 
 func TestSessionTimeoutDependsOnTheBroker(t *testing.T) {

@@ -30,7 +30,7 @@ const (
 	Unknown Software = iota
 	// Kafka is Apache Kafka, which has none of Odradek's protocol extensions.
 	Kafka
-	// Legacy is Odradek 0.2 or earlier, which lacks SoftwareTag and cannot share a cluster with Kafka.
+	// Legacy is Odradek 0.2 or earlier, which lacks SoftwareTag; see Peer.IsOutdated.
 	Legacy
 	// Odradek is Odradek 0.3 or later.
 	Odradek

@@ -114,6 +114,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 // heartbeat renews a broker's session. Only a heartbeat that changes something needs a decision.
 func (c *activeController) heartbeat(t *task.Task, caller *kafka.Caller,
 	q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
+	if c.manager.isOutdated(kafka.BrokerID(q.BrokerID)) {
+		return controller.Reject(q, kafka.ErrUnsupportedVersion)
+	}
 	c.manager.timekeeper.ReadHeartbeat(q)
 	c.readFirstWrites(q)
 	c.sessions.OnHeartbeat(t.Now(), q)

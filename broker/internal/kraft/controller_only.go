@@ -36,6 +36,9 @@ func (m *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 			if err := controller.CheckFeatures(loader.image.Features()); err != nil {
 				return err
 			}
+			if err := m.checkReleases(t, loader.image); err != nil {
+				return err
+			}
 			m.Image = image.Empty()
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
@@ -61,7 +64,7 @@ func (m *Manager) awaitDynamicQuorum(t *task.Task) {
 // overwrite the registration. Source: KIP-919.
 //
 // A former broker also registers with each active controller, once its broker registration is
-// inactive. Only then, and only after release 0.4, does a controller record which of them is newer.
+// inactive. Only then does a controller, unless it is Apache Kafka, record which is newer.
 func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := m.controllerRegistration()
 	replacedIn := kafka.NoLeaderEpoch

@@ -76,6 +76,11 @@ func (m *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 		if err := m.member.Check(t, l, m.recovery.loss.withVoters(newest)); err != nil {
 			return nil, err
 		}
+		if m.member.HasMetEarlierRelease() {
+			if err := m.checkLoggedReleases(t, l, newest); err != nil {
+				return nil, err
+			}
+		}
 		return nil, m.openAsVoter(t, loader, l, id)
 	}
 	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
@@ -230,6 +235,9 @@ func (l *metadataLoader) start() {
 
 // publish sends the current image to every shard.
 func (l *metadataLoader) publish(changes image.Changes) {
+	if l.manager.quorum != nil {
+		l.manager.watchReleases(l.image)
+	}
 	l.publisher.publish(ImageUpdate{Image: l.image, Changes: changes,
 		upTo: l.image.Provenance().LastOffset})
 }

@@ -51,6 +51,7 @@ func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	if err != nil {
 		return err
 	}
+	m.metEarlier = past.metEarlier
 	state := m.applyLostVoters(t, past)
 	others := m.otherIDs(voterIDs(state.remaining(past.voters)))
 	switch alone := m.isSoleVoter(past, state); {
@@ -78,6 +79,10 @@ func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	}
 	return m.saveMembership(t, state)
 }
+
+// HasMetEarlierRelease reports whether Check has found a registration of another node by an earlier
+// release of Odradek. If not, startup need not load the whole log to look for such nodes.
+func (m *Member) HasMetEarlierRelease() bool { return m.metEarlier }
 
 // checkStandalone decides whether the only voter may run without the registered brokers. It may if
 // it did so before, or if the directory is from Apache Kafka and the settings name no voter.

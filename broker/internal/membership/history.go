@@ -35,14 +35,17 @@ type quorumHistory struct {
 	// empty is set if the log has no records. fromKafka is set if only Apache Kafka has used the log
 	// in a quorum.
 	empty, fromKafka bool
+	// metEarlier is set if any registration of another node is from an earlier release of Odradek.
+	metEarlier bool
 }
 
 // readHistory reads the log after a snapshot, committed or not.
 func (m *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*quorumHistory,
 	error) {
 	h := &quorumHistory{self: m.Node.NodeID, voters: newest.Quorum().Voters,
-		empty: l.LogEndOffset() == 0,
-		epoch: max(l.LastLeaderEpoch(), newest.Provenance().LeaderEpoch, 0)}
+		empty:      l.LogEndOffset() == 0,
+		metEarlier: len(controller.EarlierNodes(newest, m.Node.NodeID)) > 0,
+		epoch:      max(l.LastLeaderEpoch(), newest.Provenance().LeaderEpoch, 0)}
 	for b := range newest.Brokers() {
 		h.register(b.ID, b.Features)
 	}
@@ -94,6 +97,12 @@ func (h *quorumHistory) register(id kafka.BrokerID, features []record.Feature) {
 	}
 }
 
+func (h *quorumHistory) noteRelease(id kafka.BrokerID, features []record.Feature) {
+	if id != h.self && controller.IsEarlierRelease(features) {
+		h.metEarlier = true
+	}
+}
+
 func (h *quorumHistory) scan(b batch.Batch) (err error) {
 	records := b.Records(batch.Limits{})
 	for records.Next() {
@@ -118,6 +127,9 @@ func (h *quorumHistory) scan(b batch.Batch) (err error) {
 			}
 		case *record.RegisterBrokerRecord:
 			h.register(r.BrokerID, r.Features)
+			h.noteRelease(r.BrokerID, r.Features)
+		case *record.RegisterControllerRecord:
+			h.noteRelease(r.ControllerID, r.Features)
 		case *record.UnregisterBrokerRecord:
 			h.brokers = slices.DeleteFunc(h.brokers,
 				func(id kafka.BrokerID) bool { return id == r.BrokerID })

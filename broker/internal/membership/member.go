@@ -35,6 +35,8 @@ type Member struct {
 	lost []kafka.BrokerID
 	// discoveryErr is the latest failure of a findCluster call in progress.
 	discoveryErr error
+	// metEarlier is the result of HasMetEarlierRelease.
+	metEarlier bool
 }
 
 // New returns the Member of a shard.
