@@ -114,6 +114,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 // heartbeat renews a broker's session. Only a heartbeat that changes something needs a decision.
 func (c *activeController) heartbeat(t *task.Task, caller *kafka.Caller,
 	q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
+	if c.manager.isOutdated(kafka.BrokerID(q.BrokerID)) {
+		return controller.Reject(q, kafka.ErrUnsupportedVersion)
+	}
 	c.manager.timekeeper.ReadHeartbeat(q)
 	c.readFirstWrites(q)
 	c.sessions.OnHeartbeat(t.Now(), q)
@@ -263,7 +266,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	}
 	assert.That(c.deciding.Held() || c != c.manager.controller, "a proposal is made under the lock")
 	level := snapshot.MetadataLevel(c.image)
-	records = c.log.atomic(level, snapshot.WithBarrier(records))
+	records = c.log.atomic(level, records)
 	end := c.log.end() + kafka.Offset(len(records))
 	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.epoch,
 		Timestamp: c.manager.World.Clock.Wall()}
@@ -314,9 +317,6 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	}
 	c.log.awaitCommitted(t)
 	c.image = c.loader.image
-	if err := c.proposeBarrier(t); err != nil {
-		return err
-	}
 	return c.bootstrap(t)
 }
 
