@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/wire"
+	"odradek/dev/testkit/suite"
 )
 
 // describeProducers sends DescribeProducers for partitions of one topic.
@@ -27,6 +28,7 @@ func (c *testConn) describeProducers(topic string, partitions []int32) (
 
 // A small request that repeats a long invalid name must not exhaust memory.
 func TestInvalidTopicMessagesAreBounded(t *testing.T) {
+	suite.LongOnly(t)
 	c := newTestNode(t, 1).connect()
 	name := strings.Repeat("!", 32_000)
 	results, bytes := c.describeProducers(name, make([]int32, 2000))

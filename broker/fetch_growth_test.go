@@ -94,6 +94,7 @@ func TestFetchSessionsStayWithinTheBudget(t *testing.T) {
 }
 
 func TestDeadFetchSessionsReturnTheirMemory(t *testing.T) {
+	suite.LongOnly(t)
 	n := newTestNode(t, 300, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
 	n.skipTime(time.Minute) // background tasks allocate their buffers
 	survivor := newIdleReader(n, kafka.NoBroker)
@@ -213,6 +214,7 @@ func TestWidePollDoesNotReadAgainForEachRecord(t *testing.T) {
 }
 
 func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
+	suite.LongOnly(t)
 	const partitions = 50_000
 	n := newTestNode(t, 1)
 	var onWorkers int64
@@ -257,6 +259,7 @@ func TestInterruptedUpdateEndsTheFetchSession(t *testing.T) {
 }
 
 func TestBurstOfFetchesDoesNotDelayAnotherApplication(t *testing.T) {
+	suite.LongOnly(t)
 	n, q := newTestNode(t, 1), fullFetch(200, -1, 0)
 	var conns []*testConn
 	for range 500 {
@@ -334,6 +337,7 @@ func TestWideReadsYieldAndAreLinear(t *testing.T) {
 }
 
 func TestShareSessionsAndPartitionsAreCounted(t *testing.T) {
+	suite.LongOnly(t)
 	const partitions = 600
 	n := newTestNode(t, partitions, config.Entry{Name: config.ShareTopicPartitions, Value: "1"})
 	q := &kmsg.ShareFetchRequest{Version: 1, GroupID: new("g"), MemberID: new("m"), MaxBytes: 1,

@@ -40,6 +40,7 @@ func crashesWhileFormatting(t *testing.T, disks diskSet,
 //
 //soak:exhaustive
 func TestFormattingSurvivesAKillAndThenAPowerLoss(t *testing.T) {
+	suite.LongOnly(t)
 	loseUnsynced := func(d *disktest.Disk) *disktest.Disk {
 		return d.PowerLoss(func(int) int { return 0 })
 	}

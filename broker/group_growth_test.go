@@ -24,6 +24,7 @@ func (n *testNode) allocatedOnShard(work func()) int64 {
 }
 
 func TestLargeCommitIsDecodedOnAWorkerAndNotRetained(t *testing.T) {
+	suite.LongOnly(t)
 	c, _ := newGroupNode(t)
 	q := commitOf("readers", 4000)
 	topic := &q.Topics[0]

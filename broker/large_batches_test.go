@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/dev/testkit/suite"
 )
 
 // pausedWorker implements World.OnWorker. Each job waits until the test releases it.
@@ -166,6 +167,7 @@ func TestLargeBatchWithLogAppendTime(t *testing.T) {
 
 // Clients that reconnect after each timeout cannot queue more than 64 MiB for the worker.
 func TestTimedOutLargeBatchesAreBounded(t *testing.T) {
+	suite.LongOnly(t)
 	n, w := newPausedWorkerNode(t)
 	n.send(0, largeBatch(7, 0))
 	second := n.send(0, largeBatch(8, 0))

@@ -183,6 +183,7 @@ func TestDisksAreAddedAndReordered(t *testing.T) {
 }
 
 func TestReplicasOfAnAbsentDiskNeverReturnEmpty(t *testing.T) {
+	suite.LongOnly(t)
 	for _, dirs := range [][]string{{"a"}, {"a", "empty"}, {"a", "unopened"}} {
 		for _, reported := range []bool{false, true} {
 			t.Run(fmt.Sprint(dirs, reported), func(t *testing.T) {
@@ -318,6 +319,7 @@ func TestSourceOfAMoveReturnsBeforeItsTarget(t *testing.T) {
 }
 
 func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
+	suite.LongOnly(t)
 	const inventory = "odradek.log-dirs"
 	for name, corrupt := range map[string]func(n *diskNode){
 		"intact inventory":  func(*diskNode) {},
@@ -344,6 +346,7 @@ func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
 }
 
 func TestRestoredMetadataCatchesUpWithTheLogs(t *testing.T) {
+	suite.LongOnly(t)
 	for _, clean := range []bool{true, false} {
 		n := newDiskNode(t)
 		n.stop()
@@ -377,6 +380,7 @@ func TestEmptyDataDiskDoesNotStartASecondMetadataLog(t *testing.T) {
 }
 
 func TestWrongDisksAreRejectedUnchanged(t *testing.T) {
+	suite.LongOnly(t)
 	for want, change := range map[string]func(n *diskNode){
 		"belongs to cluster": func(n *diskNode) { n.editProperties("b", "cluster.id=", "cluster.id=x") },
 		"belongs to node.id": func(n *diskNode) { n.editProperties("b", "node.id=", "node.id=7") },

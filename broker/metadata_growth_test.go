@@ -72,6 +72,7 @@ type sharingConn struct {
 func (c sharingConn) SendShared(bytes []byte) { c.distinct[&bytes[0]] = len(bytes) }
 
 func TestMetadataResponsesShareTheirBytes(t *testing.T) {
+	suite.LongOnly(t)
 	n := newTestNode(t, 1)
 	complete[kmsg.Response](n, manyTopics("t", 600, 10))
 	distinct := map[*byte]int{}

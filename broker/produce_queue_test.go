@@ -9,6 +9,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 )
 
 // pausedDisk holds up journal commits while paused is set.
@@ -109,6 +110,7 @@ func TestWaitForSpaceEndsWhenTheBatchWouldBeRejected(t *testing.T) {
 // Beyond 64 MiB, the oldest requests that have timed out are discarded. A new producer's second
 // batch must not overtake its discarded first.
 func TestTimedOutRequestsAreBounded(t *testing.T) {
+	suite.LongOnly(t)
 	n, d, _ := newCongestedNode(t)
 	c := n.connect()
 	c.send(1, bulkyBatch(7, 0))

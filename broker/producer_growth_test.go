@@ -141,6 +141,7 @@ func TestConcurrentProducersShareABlockOfIDs(t *testing.T) {
 }
 
 func TestDeletedPartitionsLeaveTheHeap(t *testing.T) {
+	suite.LongOnly(t)
 	const count = 600
 	n := newTestNode(t, count, config.Entry{Name: "log.segment.delete.delay.ms", Value: "0"})
 	c := n.connect()

@@ -7,10 +7,13 @@ import (
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/dev/testkit/suite"
 )
 
 // A repeated resource is described again, as in Kafka, but a small request cannot exhaust memory.
 func TestRepeatedResourcesAreLimited(t *testing.T) {
+	suite.LongOnly(t)
 	const mentions = 2000
 	n := newNode(t)
 	n.addTopic(t, "a", 1)

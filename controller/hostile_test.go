@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/dev/testkit/suite"
 )
 
 // alter returns a request that changes one setting of one resource.
@@ -75,6 +76,7 @@ func TestRecordBytesLimit(t *testing.T) {
 // A request full of unknown settings must be cheap. It took minutes when all settings were
 // collected before their names were checked.
 func TestManyUnknownSettings(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	n.addTopic(t, "there", 1)
 	value := "1"
@@ -124,6 +126,7 @@ func TestListsAreChangedItemByItem(t *testing.T) {
 // A topic is limited to 100,000 partitions. The directory name of partition 100000 might be too
 // long to create, which would fail every startup.
 func TestPartitionsPerTopicLimit(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	n.addTopic(t, "t", 1)
 	grow := func(count int32) kafka.ErrorCode {

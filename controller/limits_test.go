@@ -14,6 +14,7 @@ import (
 
 // A request with too many records is rejected as a whole and writes none.
 func TestRecordCountLimit(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	creation := kmsg.NewPtrCreateTopicsRequest()
 	creation.Version = 7

@@ -31,6 +31,7 @@ func skipWithout(t testing.TB, f *File, way Way) bool {
 
 // The test writes random blocks during background zeroing and compares the file with a model.
 func TestZeroingNeverOvertakesWrites(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(r *rapid.T) {
 		type write struct{ block, count, seed int }
 		const blocks = 3 * zeroStepBytes / env.BlockSize

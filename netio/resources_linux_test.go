@@ -115,6 +115,7 @@ func TestRunningOutOfDescriptors(t *testing.T) {
 }
 
 func TestRequestsAndWakesAllocateNothing(t *testing.T) {
+	suite.LongOnly(t)
 	p := newPair(t, 16, new(echo))
 	p.run(20000, 4) // fills the pools
 	const count = 20000

@@ -287,6 +287,7 @@ func TestJoin(t *testing.T) {
 
 // A join that cannot succeed with these settings fails at once, and names the mistake.
 func TestJoinReportsTheWrongListener(t *testing.T) {
+	suite.LongOnly(t)
 	controller := loopback.MustFreeAddress(t)
 	first := start(t, testConfig(t,
 		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://"+controller,

@@ -23,6 +23,7 @@ import (
 
 // A share group's state and partition leaders are spread over three nodes.
 func TestShareGroupAdministration(t *testing.T) {
+	suite.LongOnly(t)
 	cluster := nodetest.StartCluster(t, nodetest.Setting("shards", "2"), nodetest.Topic("jobs", 3),
 		nodetest.Setting("share.coordinator.state.topic.num.partitions", "3"),
 		nodetest.Setting("group.share.assignment.interval.ms", "0"))

@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/env/envtest"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/fault"
 )
 
@@ -96,6 +97,7 @@ func TestConformance(t *testing.T) {
 }
 
 func TestConformanceUnderBenignFaults(t *testing.T) {
+	suite.LongOnly(t)
 	for seed := range uint64(1) {
 		t.Run(fmt.Sprint("seeds from ", seed*1000), func(t *testing.T) {
 			h := &harness{seed: seed * 1000, faults: benign()}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/dev/testkit/suite"
 	"odradek/netio/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -283,6 +284,7 @@ func TestUnsupportedVersioningIsRejected(t *testing.T) {
 
 // Each run starts an instance without local state, so the later ones restore both stores.
 func TestVersionedTableOnABroker(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("prices", 2), nodetest.Topic("in", 2),
 		nodetest.Setting("group.initial.rebalance.delay.ms", "0"))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/dev/testkit/suite"
 	"odradek/netio/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -19,6 +20,7 @@ import (
 // Each run starts an instance without local state, so the second must restore the sessions from the
 // changelog, although their event times are decades old.
 func TestQueryWindowsAfterRestore(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("in", 3),
 		nodetest.Setting("group.initial.rebalance.delay.ms", "0"))

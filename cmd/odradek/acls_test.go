@@ -12,9 +12,11 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 )
 
 func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 		"--"+config.SuperUsers, "User:ANONYMOUS")
 	defer b.stop(t)
@@ -47,6 +49,7 @@ func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {
 }
 
 func TestInvalidACLsOfOtherToolsAreRemovable(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
@@ -80,6 +83,7 @@ func TestInvalidACLsOfOtherToolsAreRemovable(t *testing.T) {
 }
 
 func TestAdministratorChangesOwnAccess(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	ann := " " + b.addUser(t, "ann")
@@ -127,6 +131,7 @@ func TestExistingNamesDecideDoubtfulCases(t *testing.T) {
 }
 
 func TestACLRequestsAvoidAHungBroker(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	hung, err := net.Listen("tcp", "127.0.0.1:0")

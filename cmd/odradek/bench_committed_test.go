@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 )
 
 // The benchmark reports a read rate for both kinds of consumer and deletes its topics. With --bytes
 // 3MiB, reading a log takes several fetches.
 func TestBenchCommitted(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	defer b.stop(t)
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "committed", "--rounds", "1",

@@ -23,6 +23,7 @@ import (
 func TestAgainstBroker(t *testing.T) {
 	t.Parallel()
 	script.Run(t, "testdata/broker/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
+		t.Parallel()
 		b := startTestBroker(t, withoutStore)
 		defer b.stop(t)
 		b.runScript(t, cs)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestLeftoverThrottleIsReportedAndRemoved(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t, append(withControllers(t),
 		"--controller.quorum.voters", "1@127.0.0.1:1")...)
 	b.runLine(t, "odradek topics create a -c follower.replication.throttled.replicas=*")

@@ -32,6 +32,7 @@ func expectWith(t *testing.T, environment map[string]string, line, pattern strin
 }
 
 func TestWorkerWithCredentialsRequiresAKafkaUser(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, filepath.Join(t.TempDir(), "data"))
 	own := strings.Fields(b.addUser(t, "worker"))

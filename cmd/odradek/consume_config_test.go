@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/dev/testkit/suite"
 )
 
 func TestConsumerConfigAppliesOnlyInKafkasSpelling(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t, "--group.initial.rebalance.delay.ms=0")
 	defer b.stop(t)
 	t.Chdir(t.TempDir())

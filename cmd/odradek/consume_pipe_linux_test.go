@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 )
 
 // However the pipeline ends, the group resumes at the first record that was not wholly read.
 func TestConsumeCommitsWhatThePipeReaderTook(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)

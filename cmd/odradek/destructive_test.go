@@ -40,6 +40,7 @@ func (b *testBroker) mustSucceed(t *testing.T, lines ...string) {
 const produceTwo = `printf '1\n2\n' | odradek produce a`
 
 func TestConfirmationDoesNotApplyToARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustSucceed(t, "odradek queues create q -t a", produceTwo)
@@ -70,6 +71,7 @@ func TestConfirmationAppliesOnlyToWhatWasShown(t *testing.T) {
 }
 
 func TestRedriveLeavesDeadLettersThatArriveAtThePrompt(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	const reject = "odradek queues work q --until-empty --reject-status 1 -- false"
@@ -109,6 +111,7 @@ func TestDeletionsWithAnOfflinePartition(t *testing.T) {
 }
 
 func TestActiveGroupStopsAllDeletions(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustSucceed(t, "odradek topics create a b", produceTwo,
@@ -122,6 +125,7 @@ func TestActiveGroupStopsAllDeletions(t *testing.T) {
 }
 
 func TestConfirmationDoesNotApplyToNewSettingsOrFirstRecords(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustSucceed(t, "odradek queues create q -t a --dead-letters dlq.a")
@@ -138,6 +142,7 @@ func TestConfirmationDoesNotApplyToNewSettingsOrFirstRecords(t *testing.T) {
 }
 
 func TestConfirmationDoesNotApplyToAChangedConnector(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, dir := startTestBroker(t), t.TempDir()
 	w := startConnect(t, b, "worker", "--listen", "127.0.0.1:0", "--allow-dir", dir)
@@ -175,6 +180,7 @@ func TestScriptsDoNotDependOnOtherClients(t *testing.T) {
 }
 
 func TestChangeWithoutAPromptIsNeverOutdated(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustSucceed(t, "odradek queues create q -t a")
@@ -196,6 +202,7 @@ func TestChangeWithoutAPromptIsNeverOutdated(t *testing.T) {
 }
 
 func TestOneMissingPermissionStopsTheWholeChange(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 		"--allow.everyone.if.no.acl.found", "true")

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 	_ "odradek/dev/testkit/suite/fixedseed"
 )
 
@@ -135,6 +136,7 @@ func TestDumpPreallocatedSpace(t *testing.T) {
 
 // dump-log must handle arbitrary file contents.
 func TestDumpNeverPanics(t *testing.T) {
+	suite.LongOnly(t)
 	dir := t.TempDir()
 	names := []string{"00000000000000000000.log", "00000000000000000000.index",
 		"00000000000000000000.timeindex", "00000000000000000000.txnindex",

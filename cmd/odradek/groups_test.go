@@ -197,6 +197,7 @@ func TestGroupSurvivesBrokerRestart(t *testing.T) {
 
 // Describing a group whose protocol is disabled explains how to enable the protocol.
 func TestGroupWithDisabledProtocol(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	b.mustRun(t, "", "topics", "create", "orders")
 	b.mustRun(t, "1\n", "produce", "orders")

@@ -32,6 +32,7 @@ func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
 }
 
 func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
+	t.Parallel()
 	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
 		if command.Short == "" || strings.HasSuffix(command.Short, ".") {
 			t.Errorf("%s: Short must be a phrase without a final period, got %q",
@@ -105,6 +106,7 @@ func TestEveryFlagIsExplained(t *testing.T) {
 // TestHelpDescribesEveryFlag looks for each flag in the command's full help, and in the other help
 // texts that this refers to.
 func TestHelpDescribesEveryFlag(t *testing.T) {
+	t.Parallel()
 	// The help describes broker settings and the embedded console's flags as groups.
 	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --(console|registry)-|` +
 		`jepsen streams --child$|queues alter --partitions$)`)
@@ -129,6 +131,7 @@ func TestHelpDescribesEveryFlag(t *testing.T) {
 }
 
 func TestHelpFitsAScreenAndNamesEveryFlag(t *testing.T) {
+	t.Parallel()
 	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
 		path := strings.Fields(command.CommandPath())[1:]
 		help, _, _ := runCommand(false, "", append(path, "--help")...)

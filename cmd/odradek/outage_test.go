@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 )
 
 func TestConsumeReportsBrokerOutage(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	if _, output, status := runCommandAt(b.address, false, "a\n", "produce", "orders"); status != 0 {
 		t.Fatal(output)
@@ -44,6 +46,7 @@ func TestConsumeReportsBrokerOutage(t *testing.T) {
 // consume exits with an error when its user is removed. The client library alone would retry
 // authentication forever; the command's connection monitor stops it.
 func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t, bothListeners)
 	defer b.stop(t)
 	for _, words := range [][]string{{"produce", "orders"},
@@ -77,6 +80,7 @@ func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
 }
 
 func TestServeReportsAddressInUse(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	defer b.stop(t)
 	_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir(),

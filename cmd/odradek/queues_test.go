@@ -18,6 +18,7 @@ import (
 // must finish the other jobs meanwhile. After an interrupt, it must wait for the blocked job and
 // accept it.
 func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -89,6 +90,7 @@ func TestWorkExplainsStalledDeadLetters(t *testing.T) {
 }
 
 func TestBenchQueue(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t, "--group.share.min.heartbeat.interval.ms", "1000",
 		"--group.share.heartbeat.interval.ms", "1000")

@@ -16,6 +16,7 @@ import (
 )
 
 func TestAbortedRecordsAreNeitherPrintedNorRun(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -48,6 +49,7 @@ func (o *hookedOutput) Write(data []byte) (int, error) {
 }
 
 func TestConsumePrintsNoPartOfATransactionThatCommitsMeanwhile(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -84,6 +86,7 @@ func TestConsumePrintsNoPartOfATransactionThatCommitsMeanwhile(t *testing.T) {
 }
 
 func TestQueueCreationListsAllOfItsPermissions(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	create := "odradek queues create q -t jobs " + b.addUser(t, "ann")
@@ -116,6 +119,7 @@ func writeExport(t *testing.T, lines string) string {
 }
 
 func TestImportStopsForRecordsThatWouldExpire(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
@@ -144,6 +148,7 @@ func TestImportStopsForRecordsThatWouldExpire(t *testing.T) {
 
 // The source's producers chose the partitions with another hash than the import's.
 func TestImportKeepsThePartitionsIfTheirNumberIsTheSame(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -161,6 +161,7 @@ func TestRedriveRestoresHeaders(t *testing.T) {
 // Offsets 0 and 1 have failed in a deleted topic, and again in its successor. Every dead letter was
 // written twice.
 func TestRedriveAfterTheTopicWasRecreated(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	recreated := time.Now().Add(-time.Hour)
 	producer := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -180,6 +181,7 @@ func TestRedriveAfterTheTopicWasRecreated(t *testing.T) {
 }
 
 func TestRedriveOfDuplicatesFromADeletedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	for range 2 {
 		f.letters = 0
@@ -189,6 +191,7 @@ func TestRedriveOfDuplicatesFromADeletedTopic(t *testing.T) {
 }
 
 func TestDeadLetterTopicThatBrokersCreate(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t, "--"+config.DeadLetterAutoCreate, "true")
 	f.expect("odradek topics delete dlq.jobs --yes --force")
 	f.expect("odradek queues redrive q", "no dead letters")
@@ -236,6 +239,7 @@ func TestConcurrentRedrivesAbortNothing(t *testing.T) {
 // A redrive is paused in the middle of a transaction and loses its lock. A second redrive then runs
 // and fences the first, so that each job is republished only once.
 func TestRedriveFencesAPausedRedrive(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	jobs := numbered("job", 6)
 	f.addDeadLetters("jobs", jobs...)
@@ -360,6 +364,7 @@ func TestRedriveWithTheOldTransactionProtocol(t *testing.T) {
 // Release 0.3 stores a redrive's progress only in the share group. A redrive must resume from
 // there.
 func TestRedriveContinuesFromTheShareGroup(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	f.addDeadLetters("jobs", "a", "b", "c")
 	offsets := kadm.Offsets{}

@@ -59,8 +59,10 @@ func TestCommandsReference(t *testing.T) {
 
 // TestDocumentedCommandsExist checks that every odradek command line in the Markdown files parses.
 func TestDocumentedCommandsExist(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join("..", "..")
 	found := 0
+	checked := map[commandLine]bool{} // each check builds all commands, and pages repeat many lines
 	visit := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -79,6 +81,10 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			return err
 		}
 		for _, line := range commandLines(string(text)) {
+			if checked[line] {
+				continue
+			}
+			checked[line] = true
 			words := splitWords(line.text)
 			if checkExample(t, path, words[1:], line.inProse) != "" {
 				found++

@@ -22,6 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	serversasl "odradek/core/sasl"
+	"odradek/dev/testkit/suite"
 	"odradek/netio/loopback"
 )
 
@@ -68,6 +69,7 @@ func getFromRegistry(t *testing.T, url string) string {
 }
 
 func TestRegistryStartsBeforeItsClusterAndSharesItsTopic(t *testing.T) {
+	suite.LongOnly(t)
 	address := loopback.MustFreeAddress(t)
 	alone := startCommand(t, "registry", "--listen", "0", "-b", address)
 	url := alone.awaitLog(t, registryAnnounced)
@@ -85,6 +87,7 @@ func TestRegistryStartsBeforeItsClusterAndSharesItsTopic(t *testing.T) {
 }
 
 func TestRegistryOnASecuredNodeNeedsNoSetup(t *testing.T) {
+	suite.LongOnly(t)
 	dir := t.TempDir()
 	runProgramAt("", false, "", "odradek", "security", "try", dir)
 	password, err := os.ReadFile(dir + "/password")
@@ -106,6 +109,7 @@ func TestRegistryOnASecuredNodeNeedsNoSetup(t *testing.T) {
 }
 
 func TestRegistryInAClusterHasTheInterBrokerIdentity(t *testing.T) {
+	suite.LongOnly(t)
 	b := startCommand(t, "serve", "--log.dirs", t.TempDir(), "--shards", "1", "--registry", "0",
 		"--listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://"+loopback.MustFreeAddress(t),
 		"--listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
@@ -122,6 +126,7 @@ func TestRegistryInAClusterHasTheInterBrokerIdentity(t *testing.T) {
 }
 
 func TestRegistryAcceptsBearerTokens(t *testing.T) {
+	suite.LongOnly(t)
 	encode, key := base64.RawURLEncoding.EncodeToString, ed25519.NewKeyFromSeed(make([]byte, 32))
 	token := encode([]byte(`{"alg":"EdDSA","kid":"1"}`)) + "." +
 		encode([]byte(`{"sub":"ann","iss":"i","aud":"a","iat":1,"exp":9000000000}`))
@@ -145,6 +150,7 @@ type localMechanism struct{ sasl.Mechanism }
 func (localMechanism) Name() string { return serversasl.MechanismLocal }
 
 func TestOnlyTheEmbeddedRegistryAuthenticatesAsTheNode(t *testing.T) {
+	suite.LongOnly(t)
 	guess := localMechanism{plain.Auth{User: serversasl.LocalUser, Pass: "guess"}.AsMechanism()}
 	for flag, want := range map[string]string{
 		"--registry=0": "SASL_AUTHENTICATION_FAILED", "--registry=": "UNSUPPORTED_SASL_MECHANISM",

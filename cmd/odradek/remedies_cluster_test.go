@@ -138,6 +138,7 @@ func TestRemediesForExposedRacks(t *testing.T) {
 //
 // Remedy: controller/healer/obstacles.go: cluster remove
 func TestRemedyForALostBrokerWithoutAHealer(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, quorum := startVoter(t)
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(b.address, quorum)))

@@ -38,6 +38,7 @@ func failedStart(t *testing.T, dirs string, flags ...string) string {
 // Remedy: core/metadata/config/unserved_table.go: configs alter
 // Remedy: core/metadata/config/unserved_table.go: quotas set
 func TestRemediesForSettingsWithoutEffect(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	dynamic := []string{config.AlterLogDirsRate, config.LeaderThrottledRate,
 		config.FollowerThrottledRate, healingconfig.Pause}
@@ -58,6 +59,7 @@ func TestRemediesForSettingsWithoutEffect(t *testing.T) {
 
 // Remedy: controller/cordon.go: configs alter
 func TestRemedyForACordonOfAMovedDirectory(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	first, second, moved := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "moved")
 	b := startTestBrokerAt(t, first+","+second, "127.0.0.1:0")
@@ -78,6 +80,7 @@ func TestRemedyForACordonOfAMovedDirectory(t *testing.T) {
 // Remedy: node/logdir/initialize.go: init
 // Remedy: broker/internal/membership/unmounted.go: init
 func TestRemediesForEmptyDirectories(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	first, second := t.TempDir(), t.TempDir()
 	manual := "--" + config.AutoInitLogDirs + "=false"
@@ -102,6 +105,7 @@ func TestRemediesForEmptyDirectories(t *testing.T) {
 
 // Remedy: client/admin/acls.go: features upgrade
 func TestRemedyForAnACLWithACIDRRange(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	const allow = "acls allow ann read orders --host 192.0.2.0/24"

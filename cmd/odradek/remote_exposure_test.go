@@ -26,6 +26,7 @@ func TestRecordsThatAreOnlyLocalAreShown(t *testing.T) {
 }
 
 func TestStateTopicsAreGuarded(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustRunAll(t, "topics create shop-streams-manifest shop-sums-changelog web-site-changelog",

@@ -98,6 +98,7 @@ func (b *testBroker) awaitCensus(t *testing.T) (directory string) {
 }
 
 func TestALostDirectoryOfLocalRecordsIsUploadedAgain(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t, withStore, "--remote.log.manager.task.interval.ms", "20")
 	b.mustRunAll(t, "topics create events -c remote.storage.enable=true -c segment.ms=20")
@@ -138,6 +139,7 @@ func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 }
 
 func TestMissingStoreIsNotReplaced(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTieredBroker(t)
 	b.expectLines(t, "odradek configs describe brokers", `remote.storage.in.use\tfile://.*-remote`)
@@ -161,6 +163,7 @@ var remoteChanges = []guardedChange{
 }
 
 func TestPurgeSparesTheLiveTopicOfTheSameName(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTieredBroker(t)
 	old := strings.Split(b.runLine(t, "odradek remote list"), "\t")[1]
@@ -177,6 +180,7 @@ func TestPurgeSparesTheLiveTopicOfTheSameName(t *testing.T) {
 }
 
 func TestCommandsWaitForASlowBucket(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	backend := s3mem.New()
 	if err := backend.CreateBucket("bucket"); err != nil {
@@ -207,6 +211,7 @@ func TestCommandsWaitForASlowBucket(t *testing.T) {
 }
 
 func TestStoreOfAnotherClusterIsAWarning(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	url := "file://" + startTieredBroker(t).dir + "-remote"
 	b := startTestBroker(t, "--remote.storage.url", url)

@@ -14,6 +14,7 @@ var restoreChanges = []guardedChange{
 }
 
 func TestRestoreIntoAnotherCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := startTieredBroker(t)
 	old.stop(t)
@@ -49,6 +50,7 @@ func TestRestoreIntoAnotherCluster(t *testing.T) {
 }
 
 func TestNewOwnerOfAStoreWithoutABackup(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := startTieredBroker(t)
 	old.stop(t)
@@ -65,6 +67,7 @@ func TestNewOwnerOfAStoreWithoutABackup(t *testing.T) {
 }
 
 func TestTieringRequiresAURLUnlessTheDefaultStoreIsInUse(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	const create = "odradek topics create other -c remote.storage.enable=true"
 	startTestBroker(t).expectLines(t, create, `--remote.storage.url.*exit status 1`)

@@ -78,6 +78,7 @@ var connectChanges = []guardedChange{
 }
 
 func TestGuardedChangesOnAWorker(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, dir := startTestBroker(t), t.TempDir()
 	const connector = "name=in\nconnector.class=file-source\nfile=DIR/in\ntopic="

@@ -157,6 +157,7 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 }
 
 func TestChangeIsRejectedIfOutdatedAtThePrompt(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	do := func(lines ...string) func() { return func() { b.mustRunAll(t, lines...) } }

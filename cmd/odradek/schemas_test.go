@@ -46,6 +46,7 @@ var schemaChanges = []guardedChange{
 }
 
 func TestGuardedChangesOnARegistry(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, api := &testBroker{dir: t.TempDir()}, "--registry-url "+registrytest.Start(t)
 	b.mustRunAll(t, "schemas register a testdata/schemas/order.avsc "+api)
@@ -55,6 +56,7 @@ func TestGuardedChangesOnARegistry(t *testing.T) {
 
 // Records of several versions, formats and wire formats are copied byte for byte.
 func TestDecodedRecordsCanBeImported(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)
 	do := func(stdin, line string) string {
@@ -97,6 +99,7 @@ func TestDecodedRecordsCanBeImported(t *testing.T) {
 
 // Consumers prefer the header, so they would read an edited record with its former schema.
 func TestImportedSchemaMustMatchItsHeader(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)
 	b.mustRun(t, `syntax = "proto3"; message K { int32 id = 1; } message L { int32 qty = 1; }`,
@@ -151,6 +154,7 @@ func TestProduceDoesNotSkipARule(t *testing.T) {
 
 // Each context has its own schema 1, and the bytes of a record fit both.
 func TestSchemaContexts(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, url := startTestBroker(t), registrytest.Start(t)
 	api := " --registry-url " + url

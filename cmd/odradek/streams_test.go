@@ -128,6 +128,7 @@ func TestStreamsCommands(t *testing.T) {
 }
 
 func TestStreamsResetWithoutPermissionKeepsTheState(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0",
 		"--"+config.AuthorizerClass, config.StandardAuthorizer,
@@ -142,6 +143,7 @@ func TestStreamsResetWithoutPermissionKeepsTheState(t *testing.T) {
 }
 
 func TestStreamsResetKeepsTopicsThatOnlyHaveInternalNames(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0")}
 	f.broker.mustRunAll(t, "topics create orders", "topics create shop-stock-changelog",

@@ -10,6 +10,7 @@ import (
 )
 
 func TestPreviewsOfATieredTopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t, withStore, "--remote.log.manager.task.interval.ms", "10",
 		"--log.retention.check.interval.ms", "10")

@@ -62,6 +62,7 @@ func TestCommandsWithTLS(t *testing.T) {
 }
 
 func TestSecurityTry(t *testing.T) {
+	suite.LongOnly(t)
 	dir := filepath.Join(t.TempDir(), "a b")
 	expect := func(want string, args ...string) {
 		t.Helper()

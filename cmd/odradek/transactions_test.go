@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 )
 
 // leaveOpen writes a record to partition 0 of a topic in a transaction, and does not end it.
@@ -89,6 +90,7 @@ func TestOpenTransactionIsAbortedByItsID(t *testing.T) {
 // A transaction hangs after the coordinator loses its state. The output of `hanging` supplies the
 // arguments for `abort`.
 func TestHangingTransactionIsFoundAndAborted(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	defer b.stop(t)
 	b.mustRun(t, "", "topics", "create", "orders")
@@ -117,6 +119,7 @@ func TestHangingTransactionIsFoundAndAborted(t *testing.T) {
 
 // Ctrl-C aborts the transaction, though the input is still open.
 func TestInterruptedProduceAborts(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	defer b.stop(t)
 	b.mustRun(t, "", "topics", "create", "orders")

@@ -21,12 +21,14 @@ import (
 	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
 	"odradek/dev/testkit/script"
+	"odradek/dev/testkit/suite"
 )
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
 
 // TestWithAuthorizer runs golden scripts against a broker with an authorizer.
 func TestWithAuthorizer(t *testing.T) {
+	suite.LongOnly(t)
 	script.Run(t, "testdata/authorizer/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
 		b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 			"--"+config.SuperUsers, "User:ANONYMOUS")
@@ -84,6 +86,7 @@ func TestSecretsAreNotDescribed(t *testing.T) {
 }
 
 func TestOAuthKeyRotation(t *testing.T) {
+	suite.LongOnly(t)
 	encode := base64.RawURLEncoding.EncodeToString
 	key := func(id int32) []byte { return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32d", id)) }
 	token := func(id int32) sasl.Mechanism {

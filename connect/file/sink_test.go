@@ -184,6 +184,7 @@ func TestFileChangedAfterCrash(t *testing.T) {
 }
 
 func TestRestoredOrReplacedFiles(t *testing.T) {
+	suite.LongOnly(t)
 	const whole, halts = "0\n1\n2\n", ""
 	for script, want := range map[string]string{
 		"cp 1/out 1/.out.journal .": whole, "cp 0/out 0/.out.journal .": whole,

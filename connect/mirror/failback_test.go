@@ -11,6 +11,7 @@ import (
 )
 
 func TestFailbackHoldsAGroupOnlyForUncopiedRecords(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east, west := startSite(t, "east", nodetest.Topic("t", 3)), startSite(t, "west")
 	const complete, uncopied, late = 0, 1, 2

@@ -57,6 +57,7 @@ func (s *site) deny(topic string, operation kadm.ACLOperation) (grant func()) {
 }
 
 func TestTargetKeepsWhatTheSourcesDefaultsKeep(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Setting("log.retention.hours", "-1"),
 		nodetest.Setting("log.cleaner.delete.retention.ms", week))
@@ -207,6 +208,7 @@ func TestTopicStopsIfItsCopiesCannotBeKept(t *testing.T) {
 }
 
 func TestSyncKeepsTheCompactionOfAStoppedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("t", 1, "cleanup.policy=delete"),
 		nodetest.Topic("follower", 1, "cleanup.policy=compact"))

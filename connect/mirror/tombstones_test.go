@@ -188,6 +188,7 @@ func TestKeyDeletedInTheTargetIsNoRestore(t *testing.T) {
 }
 
 func TestUndescribedTopicHasTheDefaultTombstoneRetention(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", append(withACLs(), nodetest.Topic("plain", 1),
 		nodetest.Topic("table", 1, compactsAtOnce("1")...))...)

@@ -64,6 +64,7 @@ func TestTopicsPartitionsAndSettingsFollowTheSource(t *testing.T) {
 }
 
 func TestActiveActiveWithPrefixes(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("t", 1))
 	west := startSite(t, "west", nodetest.Topic("t", 1), nodetest.Topic("north.east.t", 1))
@@ -84,6 +85,7 @@ func TestActiveActiveWithPrefixes(t *testing.T) {
 }
 
 func TestActiveActiveWithIdentityNaming(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("t", 1))
 	west := startSite(t, "west", nodetest.Topic("t", 1))
@@ -125,6 +127,7 @@ func TestTopicRecreatedWhileMirrored(t *testing.T) {
 }
 
 func TestTopicsWithDifferentSizeLimits(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("small", 1, "max.message.bytes=2000"),
 		nodetest.Topic("large", 1, "max.message.bytes=3000000"))
@@ -164,6 +167,7 @@ func TestSelectionOfTopics(t *testing.T) {
 }
 
 func TestTopicsOfOtherWorkersAreCopiedOnlyByName(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east, west := startSite(t, "east", nodetest.Topic("java_status", 2)), startSite(t, "west")
 	for _, word := range []string{"configs", "offsets", "status"} {

@@ -43,9 +43,10 @@ func (f *fixture) expectRecords(want string) {
 }
 
 func TestRestoredTopicContinuesAfterTheArchive(t *testing.T) {
+	suite.LongOnly(t)
 	added := map[int64]string{0: "100 101 102 103 104 105 106 107", 1: "101 102 103 104 105 106 107",
 		3: "103 104 105 106 107", 4: "104 105 106 107", 6: "106 107", 7: "6 107"}
-	for _, partitioner := range []string{"Default", "Daily"}[:suite.Size(1, 2)] {
+	for _, partitioner := range []string{"Default", "Daily"} {
 		settings := "partitioner.class=" + partitioner + "Partitioner flush.size="
 		for end, want := range added {
 			for commit := range 5 {

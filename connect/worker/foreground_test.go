@@ -15,6 +15,7 @@ func (f *fixture) runConnector(text string, progress func(Progress)) process {
 }
 
 func TestASecondRunTakesOverASource(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	var first, second Progress
 	replaced := f.runConnector("counter name=in tasks.max=2", func(p Progress) { first = p })
@@ -44,6 +45,7 @@ func TestASecondRunTakesOverASink(t *testing.T) {
 }
 
 func TestOneOfSeveralSimultaneousRunsRemains(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	f.limit.Store(10)
 	ended := make(chan error, 3)

@@ -49,6 +49,7 @@ func TestAnIsolatedWorkerLosesItsTasks(t *testing.T) {
 }
 
 func TestARestartedWorkerDoesNotWaitForItsSession(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	var network link
 	defer network.down.Store(false)
@@ -71,6 +72,7 @@ func TestTheOlderOfTwoWorkersWithOneIDExits(t *testing.T) {
 }
 
 func TestConcurrentEditsAreAtomic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	workers := []process{f.worker("a"), f.worker("b"), f.worker("c")}
 	f.put(workers[0], "in", "counter")
@@ -157,6 +159,7 @@ func TestEarlierTasksAreFenced(t *testing.T) {
 }
 
 func TestARevokedTaskIsNeverConfirmed(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -173,6 +176,7 @@ func (f *fixture) produce(records ...*kgo.Record) {
 }
 
 func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	f.broker.CreateTopic("java1-configs", 1, "cleanup.policy=compact")
 	f.produce(&kgo.Record{Topic: "java1-configs", Key: []byte("session-key"), Value: []byte("{}")})

@@ -43,6 +43,7 @@ func (f *fixture) deleteTopic(name string) {
 }
 
 func TestHaltLastsUntilAnOperatorActs(t *testing.T) {
+	suite.LongOnly(t)
 	f, danger := newFixture(t), new(atomic.Bool)
 	danger.Store(true)
 	a := f.start(f.endangered("a", danger))

@@ -11,6 +11,7 @@ import (
 )
 
 func TestASourceThatMovesToAnUnrelatedGroupHalts(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	old := f.start(f.withProperties("group.id=g"))
 	f.put(old, "in", "counter")
@@ -33,6 +34,7 @@ func TestASourceThatMovesToAnUnrelatedGroupHalts(t *testing.T) {
 }
 
 func TestAMovedSourceOfAnotherClassHaltsUntilItIsReset(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	config := f.config("a", longSession)
 	other := f.source()
@@ -54,6 +56,7 @@ func TestAMovedSourceOfAnotherClassHaltsUntilItIsReset(t *testing.T) {
 }
 
 func TestAMovedSinkHaltsAtARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	a := f.worker("a")
 	f.put(a, "in", "counter")

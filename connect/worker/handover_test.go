@@ -80,6 +80,7 @@ func TestASourceMovesBetweenRunsAndWorkers(t *testing.T) {
 }
 
 func TestASinkMovesBetweenRunsAndWorkers(t *testing.T) {
+	suite.LongOnly(t)
 	const sink = "collector name=out topics=numbers consumer.override.group.id=custom"
 	f := newFixture(t)
 	run := f.runConnector(sink, nil)
@@ -104,6 +105,7 @@ func TestASinkMovesBetweenRunsAndWorkers(t *testing.T) {
 }
 
 func TestAWorkerShowsAndResetsTheOffsetsOfARun(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	run := f.runConnector("counter name=in", nil)
 	f.produceUpTo("in", 2)
@@ -123,6 +125,7 @@ func TestAWorkerShowsAndResetsTheOffsetsOfARun(t *testing.T) {
 }
 
 func TestStaleOffsetsOfTheReleasedVersionHalt(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	f.storeOffset(foregroundGroup+"-offsets-in", 1, time.Now().Add(-2*time.Hour))
 	f.storeOffset(groupDefault+"-offsets", 5, time.Now().Add(-time.Hour))
@@ -133,6 +136,7 @@ func TestStaleOffsetsOfTheReleasedVersionHalt(t *testing.T) {
 }
 
 func TestASourceDoesNotStartWhileItsOffsetsAreLost(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	suite.NoError(f,
 		RunOffsets{f.config("", 0), settings("counter name=in")}.Alter(ctx, shardAt(0, 1)))
@@ -198,6 +202,7 @@ func TestTheEmptyGroupOfJavaWorkersIsRejected(t *testing.T) {
 }
 
 func TestOverridesCannotSelectAnotherCluster(t *testing.T) {
+	suite.LongOnly(t)
 	const source = "counter name=in producer.override.bootstrap.servers="
 	f := newFixture(t)
 	f.fails(f.runConnector(source+"elsewhere.invalid:1", nil).wait(), "no address of the worker's")
@@ -226,6 +231,7 @@ func TestRetriesKeepTheDeploymentAndRepeatNoNotice(t *testing.T) {
 }
 
 func TestOnlyOneOfTwoOverlappingMovesCommits(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	var config Config
 	config.setDefaults()
@@ -256,6 +262,7 @@ func (f *fixture) runTrial() process {
 }
 
 func TestAWorkerLeavesATrialRunAlone(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	f.limit.Store(2)
 	trial := f.runTrial()
@@ -284,6 +291,7 @@ func TestATrialRunLeavesTheOffsetsOfWorkersAlone(t *testing.T) {
 }
 
 func TestSinksThatShareOnlyTheirNameAreIndependent(t *testing.T) {
+	suite.LongOnly(t)
 	const sink = "collector name=out topics=numbers"
 	f := newFixture(t)
 	f.put(f.worker("a"), "out", sink)
@@ -316,6 +324,7 @@ func TestAMovedSourceNoticesARecreatedTopic(t *testing.T) {
 }
 
 func TestASourceHaltsWithAnotherOffsetTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	a := f.worker("a")
 	f.put(a, "in", "counter")

@@ -35,6 +35,7 @@ func (f *fixture) awaitSeries(m *Metrics, lines ...string) {
 }
 
 func TestMetricsShowAHaltedPartOfARunningTask(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	config := f.config("a", longSession)
 	config.Metrics = new(Metrics)
@@ -68,6 +69,7 @@ func TestMetricsShowAHaltedPartOfARunningTask(t *testing.T) {
 }
 
 func TestMetricsOutlastAHaltedRun(t *testing.T) {
+	suite.LongOnly(t)
 	f, danger := newFixture(t), new(atomic.Bool)
 	config := f.endangered("", danger)
 	config.Metrics = new(Metrics)

@@ -207,6 +207,7 @@ func TestProtobufSourceSearchesForTheOrderOfItsKeys(t *testing.T) {
 }
 
 func TestStopInterruptsARequestToTheRegistry(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	var waiting atomic.Int64
 	f.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

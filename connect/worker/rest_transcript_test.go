@@ -16,6 +16,7 @@ import (
 // TestKafkaTranscript replays the requests in testdata/kafka.txt, which records the responses of
 // Apache Kafka's worker. The file describes its format and lists every difference.
 func TestKafkaTranscript(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := startWorker(t, file.Sink(), file.Source())
 	suite.NoError(t, os.WriteFile(filepath.Join(f.dir, "in.txt"), []byte("one\ntwo\n"), 0o600))

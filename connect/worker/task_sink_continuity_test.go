@@ -72,6 +72,7 @@ func TestLogThatIsReplacedWhileTheSinkIsDownHalts(t *testing.T) {
 }
 
 func TestFileThatIsAheadOfARestoredGroupHaltsDespiteEqualTimestamps(t *testing.T) {
+	suite.LongOnly(t)
 	f, now := newTaskFixture(t, nodetest.Topic("in", 1)), time.Now()
 	path := filepath.Join(t.TempDir(), "out")
 	appendUntil := func(values string, offset int64) {

@@ -165,6 +165,7 @@ func TestKeepAliveExtendsACallUntilTheTaskStops(t *testing.T) {
 }
 
 func TestDeadLettersCannotGoToInternalTopics(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, _ := newChannelSink()
 	for _, topic := range []string{"offsets", "__consumer_offsets"} {

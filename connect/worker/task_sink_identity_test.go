@@ -43,6 +43,7 @@ func (f *taskFixture) commit(offsets kadm.Offsets) {
 func at(offset int64) kadm.Offsets { return kadm.Offsets{"in": {0: {Topic: "in", At: offset}}} }
 
 func TestOffsetIsAdoptedAndThenTiedToItsTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, flushed := newChannelSink()
 	f.produce("in", 0, "1", "2")
@@ -62,6 +63,7 @@ func TestOffsetIsAdoptedAndThenTiedToItsTopic(t *testing.T) {
 }
 
 func TestLatestSkipsOnlyWhatPrecedesTheFirstStart(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, flushed := newChannelSink()
 	run := func(offset int64, want ...string) {
@@ -82,6 +84,7 @@ func TestLatestSkipsOnlyWhatPrecedesTheFirstStart(t *testing.T) {
 }
 
 func TestOffsetPastTheEndHaltsUntilItIsAltered(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, flushed := hookSink{}.plugin()
 	f.commit(at(1))
@@ -96,6 +99,7 @@ func TestOffsetPastTheEndHaltsUntilItIsAltered(t *testing.T) {
 }
 
 func TestTargetAheadOfTheGroupMustMatchTheLog(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	f.produce("in", 0, "1", "2", "3")
 	written := f.consume("in", 3)[1].Timestamp
@@ -121,6 +125,7 @@ func TestTargetAheadOfTheGroupMustMatchTheLog(t *testing.T) {
 }
 
 func TestRestoredTargetHaltsOnlyIfItsRecordsAreGone(t *testing.T) {
+	suite.LongOnly(t)
 	f, stored := newTaskFixture(t, nodetest.Topic("in", 1)), int64(0)
 	plugin, flushed := hookSink{resume: func(o *connect.SinkOffset) { o.Offset = stored }}.plugin()
 	f.produce("in", 0, "1", "{")
@@ -154,6 +159,7 @@ func TestDeletedTopicIsFlushedAndFailsUntilItExists(t *testing.T) {
 }
 
 func TestOnlyTheOffsetThatLatestChoseIsInitial(t *testing.T) {
+	suite.LongOnly(t)
 	f, initial := newTaskFixture(t, nodetest.Topic("in", 1)), make(chan bool, 100)
 	plugin, _ := hookSink{resume: func(o *connect.SinkOffset) { initial <- o.Initial }}.plugin()
 	for i, want := range []string{"true", "false"} {
@@ -169,6 +175,7 @@ func TestOnlyTheOffsetThatLatestChoseIsInitial(t *testing.T) {
 }
 
 func TestDeletedTopicOfAPatternWarns(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, _ := newChannelSink()
 	f.produce("in", 0, "1")

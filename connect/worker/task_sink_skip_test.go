@@ -59,6 +59,7 @@ func (f *taskFixture) deleteRecords(partition int32, before int64) {
 func (f *taskFixture) expireOffsets() { suite.Must(f.admin.DeleteGroup(f.ctx, "connect-c")) }
 
 func TestDeletedInputHaltsUntilItIsSkipped(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 2))
 	plugin, flushed := newChannelSink()
 	f.produce("in", 0, "0", "1")
@@ -79,6 +80,7 @@ func TestDeletedInputHaltsUntilItIsSkipped(t *testing.T) {
 }
 
 func TestInputDeletedWhileTheSinkLagsHalts(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, _ := newChannelSink()
 	f.produce("in", 0, "1", "{", "2")
@@ -89,6 +91,7 @@ func TestInputDeletedWhileTheSinkLagsHalts(t *testing.T) {
 }
 
 func TestInputDeletedBeforeTheFirstWriteHalts(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	down, _ := hookSink{write: func(*connect.Task, connect.SinkRecord) error {
 		return errors.New("the target is down")
@@ -102,6 +105,7 @@ func TestInputDeletedBeforeTheFirstWriteHalts(t *testing.T) {
 }
 
 func TestNewSinkStartsAfterWhatExpiredBeforeItOpened(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	down := connect.Plugin{OpenSink: func(context.Context, *connect.Task) (connect.Sink, error) {
 		return nil, errors.New("the target is down")
@@ -118,6 +122,7 @@ func TestNewSinkStartsAfterWhatExpiredBeforeItOpened(t *testing.T) {
 }
 
 func TestTargetWithoutItsOffsetCountsALossWithEarliest(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	const earliest = "consumer.override.auto.offset.reset=earliest"
 	discard := func(o *connect.SinkOffset) { o.Offset = connect.NoOffset }
@@ -131,6 +136,7 @@ func TestTargetWithoutItsOffsetCountsALossWithEarliest(t *testing.T) {
 }
 
 func TestResumedTopicBecomesActiveWithoutARecord(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, _ := newChannelSink()
 	f.produce("in", 0, "0")
@@ -141,6 +147,7 @@ func TestResumedTopicBecomesActiveWithoutARecord(t *testing.T) {
 
 // The task of the empty partition has never used the topic itself.
 func TestEveryTaskHaltsAtARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	f.broker.CreateTopic("in", 2)
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(f.broker.Addrs()...),
@@ -161,6 +168,7 @@ func TestEveryTaskHaltsAtARecreatedTopic(t *testing.T) {
 }
 
 func TestDeletedInputOfAnAddedPartitionHalts(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, _ := newChannelSink()
 	f.produce("in", 0, "1")
@@ -174,6 +182,7 @@ func TestDeletedInputOfAnAddedPartitionHalts(t *testing.T) {
 
 // The file sink's journal has the offset after the last record, which is that of the marker.
 func TestDeletedMarkerIsNoGap(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	path := filepath.Join(t.TempDir(), "out")
 	producer := f.newClient(kgo.TransactionalID("source"))
@@ -197,6 +206,7 @@ func TestDeletedMarkerIsNoGap(t *testing.T) {
 }
 
 func TestFileSinkHaltsAtDeletedInputAndARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	path := filepath.Join(t.TempDir(), "out")
 	f.produce("in", 0, "1")
@@ -220,6 +230,7 @@ func TestFileSinkHaltsAtDeletedInputAndARecreatedTopic(t *testing.T) {
 }
 
 func TestExpiredOffsetsHaltUnlessAPolicyIsSet(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	plugin, flushed := newChannelSink()
 	f.produce("in", 0, "1")
@@ -235,6 +246,7 @@ func TestExpiredOffsetsHaltUnlessAPolicyIsSet(t *testing.T) {
 }
 
 func TestDeliberateChangesAreNoExpiry(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	a := f.worker("a")
 	f.put(a, "in", "counter")
@@ -271,6 +283,7 @@ func TestDeliberateChangesAreNoExpiry(t *testing.T) {
 
 // A sink that checks where its topic starts, as PostgreSQL's does, would miss this deletion.
 func TestDeletionWhileANewSinkResumesHaltsIt(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("in", 1))
 	f.produce("in", 0, "0", "1")
 	plugin, flushed := hookSink{resume: func(*connect.SinkOffset) { f.deleteRecords(0, 1) }}.plugin()
@@ -287,6 +300,7 @@ func TestDeletionWhileANewSinkResumesHaltsIt(t *testing.T) {
 
 // A group stays in its initial rebalance delay after its last member has left.
 func TestOffsetsOfASinkThatHasJustStartedCanBeReset(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	broker := nodetest.Start(t, nodetest.Setting("group.initial.rebalance.delay.ms", "2000"))
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(broker.Addrs()...)))

@@ -46,6 +46,7 @@ func (f tableFixture) expire(key string) (end int64) {
 }
 
 func TestMissedTombstoneHaltsUntilItIsSkipped(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTableFixture(t)
 	plugin, _ := newChannelSink()
 	f.put("old", []byte("1"))
@@ -64,6 +65,7 @@ func TestMissedTombstoneHaltsUntilItIsSkipped(t *testing.T) {
 }
 
 func TestRestoredTargetHaltsAtAMissedTombstone(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTableFixture(t)
 	plugin, _ := newChannelSink()
 	f.put("key", []byte("1"))

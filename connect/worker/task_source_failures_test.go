@@ -66,6 +66,7 @@ func (f *taskFixture) expectValues(topic string, want ...string) {
 }
 
 func TestUnwritableTopicsSuspendOnlyTheirParts(t *testing.T) {
+	suite.LongOnly(t)
 	f := newACLFixture(t, nodetest.Topic("good", 1), nodetest.Topic("readonly", 1),
 		nodetest.Topic("tiny", 1, "max.message.bytes=100"),
 		nodetest.Topic("keyed", 1, "cleanup.policy=compact"))
@@ -87,6 +88,7 @@ func TestUnwritableTopicsSuspendOnlyTheirParts(t *testing.T) {
 }
 
 func TestRecreatedOutputTopicHaltsItsPart(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("out", 1), nodetest.Topic("good", 1))
 	plugin, limit := newPartedSource("out", "good")
 	_, stop := f.start(plugin)
@@ -103,6 +105,7 @@ func TestRecreatedOutputTopicHaltsItsPart(t *testing.T) {
 
 // Deleting a connector empties its active topics, but keeps its offsets.
 func TestSourceThatWasCreatedAgainHaltsAtARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	a := f.worker("a")
 	f.put(a, "in", "counter")
@@ -116,6 +119,7 @@ func TestSourceThatWasCreatedAgainHaltsAtARecreatedTopic(t *testing.T) {
 }
 
 func TestRecreatedOutputIsALossIfThePluginChecksIt(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("out", 1))
 	plugin, limit := newPartedSource("out")
 	plugin.ChecksOutput = true
@@ -128,6 +132,7 @@ func TestRecreatedOutputIsALossIfThePluginChecksIt(t *testing.T) {
 }
 
 func TestChangeOfOffsetsAcceptsARecreatedOutputTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f, ctx := newFixture(t), t.Context()
 	a := f.worker("a")
 	f.put(a, "in", "counter")
@@ -160,6 +165,7 @@ func TestChangeOfOffsetsAcceptsARecreatedOutputTopic(t *testing.T) {
 }
 
 func TestHaltIsNotRetriedAndEndsTheReportedParts(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t)
 	var opened *connect.Task
 	open := func(_ context.Context, t *connect.Task) (connect.Source, error) {

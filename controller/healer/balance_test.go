@@ -9,6 +9,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOnlyBalanceFillsANewNode(t *testing.T) {
@@ -34,6 +35,7 @@ func TestOnlyBalanceFillsANewNode(t *testing.T) {
 }
 
 func TestReliefEndsAtTheLowWatermark(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aa", times(30, ids{1})...)
 	c.set(healingconfig.MovesMax, "2")
 	c.otherBytes[dirOf(1, 0)] = 55 * gib
@@ -46,6 +48,7 @@ func TestReliefEndsAtTheLowWatermark(t *testing.T) {
 }
 
 func TestAStuckReassignmentDoesNotCountAsRelief(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aaa", times(30, ids{1})...)
 	c.stop(3)
 	for partition := range int32(15) {
@@ -57,6 +60,7 @@ func TestAStuckReassignmentDoesNotCountAsRelief(t *testing.T) {
 }
 
 func TestAReductionThatKeepsALostReplicaDoesNotCountAsRelief(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aaaa", slices.Concat(times(15, ids{1, 2, 3}), times(15, ids{1}))...)
 	c.stop(3)
 	for partition := range int32(15) {
@@ -93,6 +97,7 @@ func TestReliefPrefersAnotherDirectoryOfTheBroker(t *testing.T) {
 }
 
 func TestRelabellingWaitsForTheOtherBrokers(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aaa", ids{1, 2})
 	c.commit(registration(3, "b"))
 	c.run(delay - time.Minute)
@@ -102,6 +107,7 @@ func TestRelabellingWaitsForTheOtherBrokers(t *testing.T) {
 }
 
 func TestOnlyALastingImbalanceMovesBytes(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aa", ids{1}, ids{1}, ids{2}, ids{2})
 	c.set(healingconfig.Mode, healingconfig.Balance)
 	for _, size := range []int64{3 * gib, gib, 3 * gib} {
@@ -116,6 +122,7 @@ func TestOnlyALastingImbalanceMovesBytes(t *testing.T) {
 }
 
 func TestBalancingWaitsForTheRetryOfARepair(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "aaaa", append(times(6, ids{1}), ids{1, 2, 4})...)
 	c.stop(4)
 	c.stuck = true

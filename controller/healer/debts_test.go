@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // shortDelay keeps these tests quick. afterDelay is enough for the moves that follow it.
@@ -51,6 +52,7 @@ func (c *cluster) wantRestored(want ...ids) {
 }
 
 func TestMaintenanceOnHalfOfTheBrokersRestoresEveryAssignment(t *testing.T) {
+	suite.LongOnly(t)
 	var original []ids
 	for i := range kafka.BrokerID(12) {
 		original = append(original, ids{i%6 + 1, (i+1)%6 + 1, (i+2)%6 + 1})
@@ -103,6 +105,7 @@ func TestFlappingBrokerGetsNothingBack(t *testing.T) {
 }
 
 func TestReturnWaitsForItsObstacle(t *testing.T) {
+	suite.LongOnly(t)
 	setting := func(name, value, lifted string) func(*cluster, bool) {
 		return func(c *cluster, on bool) { c.set(name, map[bool]string{true: value, false: lifted}[on]) }
 	}

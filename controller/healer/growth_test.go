@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // newSmallCluster has one broker, whose topic follows the cluster.
@@ -75,6 +76,7 @@ func TestGrowthAndReplacementCombine(t *testing.T) {
 }
 
 func TestOperatorsChoiceStopsGrowth(t *testing.T) {
+	suite.LongOnly(t)
 	for name, choose := range map[string]func(*cluster){
 		"factor":   func(c *cluster) { c.commit(ledger.Chosen.Put(ordersID)) },
 		"replicas": func(c *cluster) { c.reassign(0, 1) },

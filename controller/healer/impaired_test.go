@@ -12,6 +12,7 @@ import (
 	"odradek/core/protocol/dirstate"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // impair makes a broker report a state for its only disk. Its roles stay as they are.
@@ -59,6 +60,7 @@ func TestReassignmentToAFullDiskDoesNotDeferRackRepairs(t *testing.T) {
 }
 
 func TestBriefReturnOfADirectoryRestartsTheDelay(t *testing.T) {
+	suite.LongOnly(t)
 	for _, failsOver := range []bool{false, true} {
 		c := newCluster(t, "abb", ids{1, 2})
 		failure := &record.BrokerRegistrationChangeRecord{BrokerID: 2,

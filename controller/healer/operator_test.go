@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 func TestOperatorsPlacementHoldsUntilItIsUnpinned(t *testing.T) {
@@ -37,6 +38,7 @@ func TestOperatorsMoveIsNotTouched(t *testing.T) {
 }
 
 func TestCancellationHoldsForOneLoss(t *testing.T) {
+	suite.LongOnly(t)
 	c := replacing(t)
 	c.reassign(0)
 	c.stuck = false
@@ -135,6 +137,7 @@ func TestPlannedMoveToAnExcludedBrokerIsRejected(t *testing.T) {
 }
 
 func TestABrokerWhoseFileForbidsMovesStopsThemUntilAModeIsSet(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abb", ids{1, 2})
 	cautious := registration(2, "b")
 	cautious.Features = append(cautious.Features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})
@@ -149,6 +152,7 @@ func TestABrokerWhoseFileForbidsMovesStopsThemUntilAModeIsSet(t *testing.T) {
 }
 
 func TestAStandbyControllerWhoseFileForbidsMovesStopsThem(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abb", ids{1, 2})
 	c.commit(&record.RegisterControllerRecord{ControllerID: 9, Features: []record.Feature{
 		{Name: healing.Feature, Max: 1}, {Name: ledger.NoMovesFeature, Max: 1}}})
@@ -158,6 +162,7 @@ func TestAStandbyControllerWhoseFileForbidsMovesStopsThem(t *testing.T) {
 }
 
 func TestDisablingConfluentsBalancerStopsMovesUntilAModeIsSet(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abb", ids{1, 2})
 	c.set("confluent.balancer.enable", "false")
 	c.stop(2)

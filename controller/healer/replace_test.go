@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/protocol/healing"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 func TestLostReplicaIsReplacedInItsRackAfterTheDelay(t *testing.T) {
@@ -37,6 +38,7 @@ func TestDelayContinuesAcrossFailovers(t *testing.T) {
 }
 
 func TestBriefReturnRestartsTheDelay(t *testing.T) {
+	suite.LongOnly(t)
 	for _, failOver := range []bool{false, true} {
 		c := newCluster(t, "abcc", ids{1, 2, 3})
 		c.stop(3)
@@ -101,6 +103,7 @@ func TestSmallestISRIsRepairedFirst(t *testing.T) {
 }
 
 func TestMassFailureStopsTheDelay(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abcabc", ids{1, 2, 3}, ids{1, 5, 6})
 	c.stop(2, 3, 5)
 	c.run(2 * delay)
@@ -114,6 +117,7 @@ func TestMassFailureStopsTheDelay(t *testing.T) {
 }
 
 func TestLostRackDoesNotFillTheOthers(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abca", times(10, ids{1, 2, 3})...)
 	c.otherBytes[dirOf(4, 0)] = 70 * gib
 	c.stop(3)
@@ -141,6 +145,7 @@ func TestReturnCancelsTheReplacement(t *testing.T) {
 }
 
 func TestLostTargetIsReplaced(t *testing.T) {
+	suite.LongOnly(t)
 	c := replacing(t)
 	c.stop(4)
 	c.stuck = false
@@ -149,6 +154,7 @@ func TestLostTargetIsReplaced(t *testing.T) {
 }
 
 func TestStalledMoveIsReportedAndRetargeted(t *testing.T) {
+	suite.LongOnly(t)
 	c := replacing(t)
 	c.run(delay / 2)
 	c.wantStatus(healing.Moving, healing.StalledMove)
@@ -157,6 +163,7 @@ func TestStalledMoveIsReportedAndRetargeted(t *testing.T) {
 }
 
 func TestMoveWithoutALeaderKeepsItsPartialCopy(t *testing.T) {
+	suite.LongOnly(t)
 	c := replacing(t)
 	c.set(healingconfig.FailedMax, "100")
 	c.stop(1, 2)
@@ -256,6 +263,7 @@ func TestPartialCopyIsElectedOnlyByAnOperator(t *testing.T) {
 }
 
 func TestFailingTopicDoesNotStarveOthers(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, "abcc", times(9, ids{1, 2, 3})...)
 	clicks := kafka.TopicID{9}
 	c.commit(&record.TopicRecord{Name: "clicks", TopicID: clicks},

@@ -6,6 +6,7 @@ import (
 
 	"odradek/controller/ledger"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // overtaken returns a cluster with one slot. The replacement in partition 0 has lost its leader,
@@ -30,6 +31,7 @@ func (c *cluster) restartLeader() {
 }
 
 func TestResumedMoveKeepsTheLimitAndTheLargerCopy(t *testing.T) {
+	suite.LongOnly(t)
 	for ahead, want := range []string{"134 23", "13 234"} {
 		c := overtaken(t)
 		c.copied = map[int]int64{ahead: gib / 2}

@@ -114,6 +114,7 @@ func sameOutlines(t *testing.T, name string, got, want Batch) {
 
 // Memory use is proportional to the window, however large the records are.
 func TestWindowMemoryIsBounded(t *testing.T) {
+	suite.LongOnly(t)
 	for codec := Gzip; codec <= Zstd; codec++ {
 		b := long(codec, 8*windowBytes).Build()
 		r := rules(func(r *Rules) { r.MaxMessageBytes = 64 << 20 })
@@ -130,6 +131,7 @@ func TestWindowMemoryIsBounded(t *testing.T) {
 // A zstd frame of any size may declare a window up to libzstd's default limit. A larger window is
 // rejected, both when streaming and when decoding all at once.
 func TestZstdWindowLimit(t *testing.T) {
+	suite.LongOnly(t)
 	for _, size := range []int{10_000, manyBytes} {
 		for _, declared := range []int{zstdWindowMax, 2 * zstdWindowMax} {
 			plain := long(Zstd, size).plain

@@ -84,7 +84,7 @@ type compactionTest struct {
 //
 //soak:random
 func TestCrashAnywhereInCompaction(t *testing.T) {
-	suite.QuickChecks(t, 4)
+	suite.QuickChecks(t, 1)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		for _, kill := range []bool{false, true} {
 			t.Run(fmt.Sprintf("policy %d, kill %v", policy, kill), func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 // Concurrent lookups by timestamp find records in highly compressed batches, also after a recovery.
 func TestLookupInCompressedBatches(t *testing.T) {
-	suite.QuickChecks(t, 15)
+	suite.QuickChecks(t, 5)
 	const records, valueBytes = 9, 1 << 20
 	disk := disktest.New()
 	visit := func(body func(tt *task.Task, n *node, l *log.Log)) {

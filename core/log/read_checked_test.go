@@ -61,6 +61,7 @@ func withLongLog(t *testing.T, valueBytes int, body func(*task.Task, *log.Log, *
 }
 
 func TestAScatteredReadReadsAtMostThreeTimesItsBytes(t *testing.T) {
+	suite.LongOnly(t)
 	for _, valueBytes := range []int{1000, 16_000, 60_000} {
 		withLongLog(t, valueBytes, func(tt *task.Task, l *log.Log, read *int64) {
 			end := l.LogEndOffset()

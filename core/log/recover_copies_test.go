@@ -38,6 +38,7 @@ func copyOver(t *testing.T, from, to *disktest.Disk) *disktest.Disk {
 // The first pass of a copy may come at any step of a compaction or a deletion. It leaves segments
 // that the source has since removed or replaced, and half-written ones.
 func TestCopyDuringCompactionAndDeletion(t *testing.T) {
+	suite.LongOnly(t)
 	disk := disktest.New()
 	var firstPasses []*disktest.Disk
 	var killed *disktest.Disk

@@ -72,6 +72,7 @@ func (m *bufferModel) unwrittenBytes() (total int) {
 // Whatever the order of appends, reads and pauses, the buffer stays within its limit, readers get
 // the appended bytes, and a crash loses nothing that was flushed.
 func TestWriteBufferProperty(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	served := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		m := &bufferModel{T: rt, disk: disktest.New(), batches: make([][]string, 4)}

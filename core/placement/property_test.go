@@ -124,7 +124,7 @@ func TestGuarantees(t *testing.T) {
 }
 
 func TestGuaranteesWithHundredsOfBrokers(t *testing.T) {
-	suite.QuickChecks(t, 5)
+	suite.QuickChecks(t, 1)
 	rapid.Check(t, func(t *rapid.T) { checkGuarantees(t, 100, 300) })
 }
 

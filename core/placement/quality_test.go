@@ -93,9 +93,10 @@ func lowerBound(before, after Cluster) float64 {
 }
 
 func TestQualityOfResizing(t *testing.T) {
+	suite.LongOnly(t)
 	for _, r := range resizings() {
 		var ratios, deviations distribution
-		for seed := range suite.Size(10, 200) {
+		for seed := range 200 {
 			c := r.build(seed)
 			moves := Plan(c, balancing()).Moves
 			after := applied(c, moves)
@@ -134,13 +135,14 @@ func execute(c Cluster, reorder func([]Move)) (bytes int64, copied, again int) {
 }
 
 func TestQualityOfPartialPlans(t *testing.T) {
+	suite.LongOnly(t)
 	random := rand.New(rand.NewPCG(1, 1))
 	shuffle := func(moves []Move) { random.Shuffle(len(moves), reflect.Swapper(moves)) }
 	for i, reorder := range []func([]Move){func([]Move) {}, shuffle} {
 		var ratios distribution
 		copies, repeats := 0, 0
 		for _, r := range slices.DeleteFunc(resizings(), func(r resizing) bool { return r.to > 9 }) {
-			for seed := range suite.Size(2, 50) {
+			for seed := range 50 {
 				c := r.build(seed)
 				bytes, copied, again := execute(c, reorder)
 				ratios = append(ratios, float64(bytes)/float64(copiedBytes(c, Plan(c, balancing()).Moves)))

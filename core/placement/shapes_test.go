@@ -120,16 +120,22 @@ func eachShape(brokers, partitions int, visit func(name string, build func() Clu
 }
 
 func TestShapes(t *testing.T) {
+	var names []string
+	builders := map[string]func() Cluster{}
 	eachShape(20, suite.Size(200, 4000), func(name string, build func() Cluster) {
+		names = append(names, name)
+		builders[name] = build
+	})
+	for _, name := range suite.Sample(names, 29) {
 		t.Run(name, func(t *testing.T) {
-			c := build()
+			c := builders[name]()
 			after := checkPlan(t, c, balancing(), Plan(c, balancing()))
 			limited := slices.ContainsFunc(c.Brokers, func(b Broker) bool { return b.Dirs != nil })
 			if moves := Plan(after, balancing()).Moves; len(moves) > 0 && !limited {
 				t.Errorf("a second plan has %d moves", len(moves))
 			}
 		})
-	})
+	}
 }
 
 // BenchmarkPlan plans for 200 brokers and 200,000 partitions. On two AMD EPYC cores, a healthy

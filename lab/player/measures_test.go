@@ -49,6 +49,7 @@ func TestASessionRepeatsLikeItsFile(t *testing.T) {
 }
 
 func TestRandomFaultsDependOnlyOnTheSeed(t *testing.T) {
+	suite.LongOnly(t)
 	const text = `topic t min.insync.replicas=2
 producer p
 load p t rate=5 for=20s

@@ -44,7 +44,7 @@ func TestScenarios(t *testing.T) {
 		if len(paths) == 0 {
 			t.Errorf("%s has no scenarios", dir)
 		}
-		for _, path := range paths {
+		for _, path := range suite.Sample(paths, 4) {
 			t.Run(filepath.Base(path), func(t *testing.T) { expectPasses(t, path) })
 		}
 	}

@@ -19,6 +19,7 @@ import (
 // Each example runs under the protocols of the command in its comment. Every variant must have one
 // that shows how it fails.
 func TestVariantExamples(t *testing.T) {
+	suite.LongOnly(t)
 	command := regexp.MustCompile(`--vary variant=(kafka-4,\S+)`)
 	demonstrated := map[string]bool{protocols.Default: true}
 	for _, path := range suite.Must(filepath.Glob(root + "examples/variants/*.scenario")) {
@@ -50,6 +51,7 @@ func TestAVariantThatDoesNotFailMissesItsExpectation(t *testing.T) {
 }
 
 func TestAConditionOnANameThatCannotOccurIsUnknown(t *testing.T) {
+	suite.LongOnly(t)
 	const start = "variant majority\ntopic t\nproducer p\nconsumer c topics=t\n" +
 		"produce p t first k:keyed\nproduce p t count=3 keys=2\n"
 	for line, want := range map[string]string{

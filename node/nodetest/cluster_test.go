@@ -67,6 +67,7 @@ func TestPartitionAndHeal(t *testing.T) {
 }
 
 func TestClusterRestarts(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	c := nodetest.StartCluster(t, nodetest.Topic("orders", 1))
 	old := c.Leader("orders", 0)

@@ -168,6 +168,7 @@ func TestShareConsumerRetriesThenDeadLetters(t *testing.T) {
 }
 
 func TestDeposedLeaderDeliversNothing(t *testing.T) {
+	suite.LongOnly(t)
 	q := startQueue(t, 1, nodetest.Nodes(3))
 	q.produce(0, 1)
 	a := q.consumer("a")

@@ -11,6 +11,7 @@ import (
 
 	"odradek/broker/fetchsession"
 	"odradek/core/kafka"
+	"odradek/dev/testkit/suite"
 )
 
 // fakeLeader implements only the leader's side of fetch sessions.
@@ -65,6 +66,7 @@ func keyOf(topic [16]byte, partition int32) fetchsession.Key {
 //
 //soak:random
 func TestFetchSessionStaysInSync(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, newFetchSession()
 		plans := map[kafka.TopicPartition]fetchPlan{}

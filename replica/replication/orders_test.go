@@ -30,7 +30,7 @@ var scenarios = []scenario{
 //
 //soak:exhaustive
 func TestEveryMessageOrder(t *testing.T) {
-	bounds := enumerate.Bounds{Depth: suite.Size(5, 0)}
+	bounds := enumerate.Bounds{Depth: suite.Size(4, 0)}
 	enumerate.RunEach(t, scenarios, enumerate.EveryOrder, bounds)
 }
 
@@ -39,7 +39,7 @@ func TestEveryMessageOrder(t *testing.T) {
 //soak:exhaustive
 func TestEveryFault(t *testing.T) {
 	bounds := enumerate.Bounds{Deviations: 1}
-	enumerate.RunEach(t, scenarios, enumerate.DefaultOrder, bounds)
+	enumerate.RunEach(t, suite.Sample(scenarios, 2), enumerate.DefaultOrder, bounds)
 }
 
 // The invariants hold for every pair of them near the start of a script.
@@ -55,7 +55,7 @@ func TestEveryPairOfFaults(t *testing.T) {
 //
 //soak:random
 func TestRandomMessageOrders(t *testing.T) {
-	suite.QuickChecks(t, 30)
+	suite.QuickChecks(t, 10)
 	enumerate.RandomEach(t, scenarios, enumerate.Bounds{Deviations: 16, Depth: 60})
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/dev/testkit/suite"
 	"odradek/schema"
 )
 
@@ -62,6 +63,7 @@ func TestCanRead(t *testing.T) {
 }
 
 func TestCanReadLimits(t *testing.T) {
+	suite.LongOnly(t)
 	union := func(n int, name, field string) *Schema {
 		branch := func(i int) string { return recordOf(fmt.Sprintf(name, i), field) }
 		return mustParse(t, series(n, branch))

@@ -29,6 +29,7 @@ func wideSchema(shape string, n int) string {
 }
 
 func TestMemoryBytes(t *testing.T) {
+	suite.LongOnly(t)
 	for shape := range wide {
 		text := wideSchema(shape, 2000)
 		runtime.GC() // a pool is emptied only by the second collection

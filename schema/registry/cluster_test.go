@@ -150,6 +150,7 @@ func TestInstancesShareTheTopic(t *testing.T) {
 }
 
 func TestOutage(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	r := s.open()
@@ -326,6 +327,7 @@ func (g *staleGateway) ListOffsets(
 }
 
 func TestLoadOfATopicThatEndsEarly(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	s.register(s.open(), "a", 1)
@@ -371,6 +373,7 @@ func TestTopicOfAnotherApplicationIsNotWritten(t *testing.T) {
 }
 
 func TestReadsWithAnUnreachableFollower(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t, nodetest.Nodes(3))
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(s.Addrs()...)))

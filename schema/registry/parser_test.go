@@ -41,6 +41,7 @@ func TestReusedVersion(t *testing.T) {
 }
 
 func TestParserCountsMemoryAndImports(t *testing.T) {
+	suite.LongOnly(t)
 	p := newParser()
 	imports := []schema.Import{{Text: `{"type":"int","p":[0` + strings.Repeat(",0", 20_000) + `]}`}}
 	for n := range 24 {

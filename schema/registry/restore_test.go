@@ -30,6 +30,7 @@ func (s *site) backUp() (restore func()) {
 }
 
 func TestRestoredCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	r := s.open()
@@ -55,6 +56,7 @@ func (g *pausedGateway) Now() time.Time { return g.Gateway.Now().Add(g.pause) }
 
 // TestRestoreDuringPause lets the restored topic grow beyond the position of a paused follower.
 func TestRestoreDuringPause(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	create := func(subjects ...string) {
@@ -91,6 +93,7 @@ func TestRestoreDuringPause(t *testing.T) {
 
 // TestRestoreWithARestartedInstance lets an instance without memory write to the restored topics.
 func TestRestoreWithARestartedInstance(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	restore := s.backUp()
@@ -126,6 +129,7 @@ func TestRestoreWithARestartedInstance(t *testing.T) {
 
 // TestRestoreWithoutASurvivor returns to one backup three times, while no instance is running.
 func TestRestoreWithoutASurvivor(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	var ids []int
@@ -219,6 +223,7 @@ func (s *site) awaitFirstRecord() {
 }
 
 func TestCopyOfAnOldTopicSkipsNoIDs(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	r := s.open()

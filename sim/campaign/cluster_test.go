@@ -21,6 +21,7 @@ func cluster(seed uint64) sim.Config {
 
 // A three-node cluster keeps acknowledged records whichever nodes crash.
 func TestClusters(t *testing.T) {
+	suite.LongOnly(t)
 	runs := firstSeeds(clusterSeeds, cluster)
 	for _, other := range []struct {
 		workload string
@@ -46,7 +47,7 @@ func TestClusters(t *testing.T) {
 	}
 	fired := map[fault.Kind]int64{}
 	var all campaign.Activity
-	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
+	runAll(t, runs, func(r *campaign.Result) {
 		all.Intervals += r.Activity.Intervals
 		all.BusyIntervals += r.Activity.BusyIntervals
 		all.Faults += r.Activity.Faults
@@ -55,9 +56,6 @@ func TestClusters(t *testing.T) {
 			fired[f.Kind] += f.Fired
 		}
 	})
-	if !suite.Long() {
-		return
-	}
 	// The harness paces faults so that clients keep making progress. Without that pacing, only about
 	// 25% of the intervals and of the faults coincide with acknowledged writes.
 	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {

@@ -12,21 +12,20 @@ import (
 	"odradek/sim/story"
 )
 
-// everyWorkload returns a run of each workload, or of one in the quick suite.
+// everyWorkload returns a run of each workload.
 func everyWorkload(faults fault.Set) (runs []seedRun) {
 	for i, workload := range campaign.Workloads() {
 		c := sim.Config{Seed: uint64(i), Faults: faults, Swarm: true, Nodes: 3, Workload: workload}
 		if workload == campaign.Model {
 			c.Nodes = 1
 		}
-		if suite.Long() || workload == campaign.Failover {
-			runs = append(runs, seedRun{c, workload})
-		}
+		runs = append(runs, seedRun{c, workload})
 	}
 	return runs
 }
 
 func TestRunWithoutFaultsRestartsNothing(t *testing.T) {
+	suite.LongOnly(t)
 	unregisters := seedRun{sim.Config{Seed: 2, Nodes: 3, Workload: campaign.Replication},
 		"the admin would unregister brokers"}
 	runAll(t, append(everyWorkload(0), unregisters), func(r *campaign.Result) {
@@ -55,6 +54,7 @@ func TestScenariosObeyDisabledFaults(t *testing.T) {
 }
 
 func TestDirectedFaultsAreCountedAndShown(t *testing.T) {
+	suite.LongOnly(t)
 	report := campaign.Do(sim.Config{Seed: 5, Nodes: 3, Workload: campaign.Failover, Record: true,
 		Faults: fault.Set(0).With(fault.NodeKill, fault.LinkPartition)}).Report
 	shown := map[string]int64{}

@@ -18,6 +18,7 @@ func healingRun(seed uint64) sim.Config {
 
 // A short campaign passes, and makes the healer start and cancel moves of each kind.
 func TestHealing(t *testing.T) {
+	suite.LongOnly(t)
 	var runs []seedRun
 	for seed := range uint64(40) {
 		runs = append(runs, seedRun{healingRun(seed + 1), "healing"})

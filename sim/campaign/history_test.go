@@ -13,11 +13,12 @@ import (
 
 // The checker of files agrees with the run's own checks, and writing does not change the run.
 func TestHistoryAgreesWithTheRun(t *testing.T) {
-	for _, workload := range suite.Sample(campaign.Workloads(), 1) {
+	suite.LongOnly(t)
+	for _, workload := range campaign.Workloads() {
 		if workload == campaign.Requests {
 			continue // it has no history
 		}
-		for seed := range suite.Size[uint64](1, 4) {
+		for seed := range uint64(4) {
 			c := defaultConfig(seed + 1)
 			c.Workload = workload
 			c.Scenario = campaign.NoScenario // a short fault phase may end before any write succeeds

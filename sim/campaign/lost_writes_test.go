@@ -23,6 +23,7 @@ func TestLostWritesOnOneNode(t *testing.T) {
 
 // A cluster survives a disk that loses and misdirects writes.
 func TestLostWrites(t *testing.T) {
+	suite.LongOnly(t)
 	config := func(seed uint64) sim.Config {
 		c := defaultConfig(seed)
 		c.Workload = campaign.LostWrites
@@ -34,7 +35,7 @@ func TestLostWrites(t *testing.T) {
 		runs = append(runs, seedRun{config(seed), "regression"})
 	}
 	hits := map[string]int64{}
-	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
+	runAll(t, runs, func(r *campaign.Result) {
 		for _, f := range r.Report.Faults {
 			hits[f.Kind.String()] += f.Fired
 		}
@@ -44,7 +45,7 @@ func TestLostWrites(t *testing.T) {
 	})
 	for _, name := range []string{fault.DiskLostWrite.String(), fault.DiskMisdirectedWrite.String(),
 		"campaign: a lost or misdirected write becomes visible"} {
-		if hits[name] == 0 && suite.Long() {
+		if hits[name] == 0 {
 			t.Errorf("never happened: %s", name)
 		}
 	}

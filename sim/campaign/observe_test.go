@@ -15,11 +15,12 @@ import (
 // Observing does not change a run. A branch reaches an observed moment again, each effect fires
 // there, and the branch's decisions replay it.
 func TestBranchesFromAnObservedRun(t *testing.T) {
+	suite.LongOnly(t)
 	c := defaultConfig(7) // a seed with several shards
 	c.Nodes, c.Workload = 3, campaign.Replication
 	c.Faults = c.Faults.Without(fault.NodeAfterTransition) // so that only second events count
 	result, observed := campaign.Observe(c)
-	if suite.Long() && result.Report.Hash != campaign.Do(c).Report.Hash {
+	if result.Report.Hash != campaign.Do(c).Report.Hash {
 		t.Fatal("observing changes the run")
 	}
 	i := slices.IndexFunc(observed.Features,
@@ -31,7 +32,7 @@ func TestBranchesFromAnObservedRun(t *testing.T) {
 		t.Fatalf("the run allows only %v", observed.Effects)
 	}
 	at := observed.Features[i].Moment
-	for _, effect := range suite.Sample(observed.Effects, 1) {
+	for _, effect := range observed.Effects {
 		c.Replay, c.Branches = nil, []sim.Branch{{At: at.At, Seed: 1, Follow: time.Second, Quiet: true,
 			Event: &sim.SecondEvent{After: at.Transition, Node: at.Node, Effect: effect.Name,
 				Lasts: 100 * time.Millisecond}}}

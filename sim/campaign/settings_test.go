@@ -10,13 +10,11 @@ import (
 
 // The rule settings-in-force fails a run that overrides a fixed setting.
 func TestRunsPassWithFixedSettings(t *testing.T) {
+	suite.LongOnly(t)
 	lists := []string{
 		"flush.policy=background min.insync.replicas=1 compression.type=snappy",
 		"flush.policy=durable min.insync.replicas=3 log.roll.ms=200 log.index.interval.bytes=10",
 		"replica.lag.time.max.ms=5000 broker.session.timeout.ms=3000",
-	}
-	if !suite.Long() {
-		lists = lists[:1]
 	}
 	for _, list := range lists {
 		var runs []seedRun

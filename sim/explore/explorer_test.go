@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/core/kafka"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 )
@@ -74,6 +75,7 @@ func search(t *testing.T, o Options, jobs, runs int) (recipes []Recipe, found bo
 
 // Random choices would need about 20 * (51 * 141)^2 runs.
 func TestSearchChainsSecondEvents(t *testing.T) {
+	suite.LongOnly(t)
 	for seed := range uint64(3) {
 		if recipes, found := search(t, Options{Seed: seed, Targets: oneNode}, 2, 5000); !found {
 			t.Errorf("seed %d: no failure in %d runs", seed, len(recipes))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
@@ -38,6 +39,7 @@ func (r *rig) expectToRejoin(nodes ...*server.Node) {
 }
 
 func TestAStopAtAnyPointOfStartupLeavesNoJournal(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t)
 	_, n, _ := s.roles()
 	s.create(n, "orders", 1, 2, 3)
@@ -55,6 +57,7 @@ func TestAStopAtAnyPointOfStartupLeavesNoJournal(t *testing.T) {
 }
 
 func TestACrashedNodeStopsWithoutAQuorum(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t)
 	n := s.nodes[0]
 	s.create(n, "orders", 1, 2, 3)

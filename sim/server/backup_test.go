@@ -86,6 +86,7 @@ func (s *tieredSet) trimBefore(offset int64) {
 }
 
 func TestATrickleIsUploadedWithinTheLossWindow(t *testing.T) {
+	suite.LongOnly(t)
 	for _, policy := range []string{"delete", "compact"} {
 		s := newStoredSet(t, "remote.storage.enable=true", "cleanup.policy="+policy)
 		for end := kafka.Offset(2); end <= 12; end++ {
@@ -123,6 +124,7 @@ func TestACopyLagOverridesTheLossWindow(t *testing.T) {
 }
 
 func TestAnOutageExceedsTheLossWindow(t *testing.T) {
+	suite.LongOnly(t)
 	s := newStoredSet(t, "state.kind=changelog")
 	s.expectStored(0, 1)
 	size := s.log(s.first).SizeBytes()
@@ -157,6 +159,7 @@ func TestAMarkedTopicIsBackedUp(t *testing.T) {
 }
 
 func TestDeletedRepartitionRecordsOutliveTheirOffsets(t *testing.T) {
+	suite.LongOnly(t)
 	s := newStoredSet(t, "state.kind=repartition")
 	s.commitKeys("one", "two")
 	s.trimBefore(3)
@@ -201,6 +204,7 @@ func (s dyingStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, erro
 }
 
 func TestAnInterruptedFirstUploadLeavesAManifest(t *testing.T) {
+	suite.LongOnly(t)
 	for _, setting := range []string{"remote.storage.enable=true", "state.kind=changelog"} {
 		s := newStoredSet(t)
 		dead := false
@@ -220,6 +224,7 @@ func TestAnInterruptedFirstUploadLeavesAManifest(t *testing.T) {
 }
 
 func TestRetentionFreesAFullStore(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.write("expired", "kept")
 	expired := s.objectWith("expired")

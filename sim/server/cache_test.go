@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -28,6 +29,7 @@ func (r *corruptionTest) consume(offset kafka.Offset) (records []byte) {
 // A batch near the end of the active segment has come from the disk: either the fetch reads it, or
 // something else has loaded it before.
 func TestOldRecordsOfTheActiveSegmentAreVerified(t *testing.T) {
+	suite.LongOnly(t)
 	for name, evicted := range map[string]bool{"evicted": true, "cached": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newCorruptionTest(t, noScrub)
@@ -69,6 +71,7 @@ func (r *corruptionTest) isCached(n *server.Node, offset kafka.Offset) bool {
 }
 
 func TestRecordsAreVerifiedOnlyOnceTheyHaveLeftMemory(t *testing.T) {
+	suite.LongOnly(t)
 	r := newLargeLogTest(t)
 	const offset = batchCount + 5
 	l := r.leader().Shards()[0].Replica(r.topic).Log
@@ -87,6 +90,7 @@ func TestRecordsAreVerifiedOnlyOnceTheyHaveLeftMemory(t *testing.T) {
 }
 
 func TestOnlyTheFirstReplayDropsWhatItHasRead(t *testing.T) {
+	suite.LongOnly(t)
 	r := newLargeLogTest(t)
 	const end = largeLogEnd + 16
 	r.appendLargeBatches(end)
@@ -102,6 +106,7 @@ func TestOnlyTheFirstReplayDropsWhatItHasRead(t *testing.T) {
 }
 
 func TestAReplayKeepsWhatAReaderBehindItNeeds(t *testing.T) {
+	suite.LongOnly(t)
 	r := newLargeLogTest(t)
 	const end = largeLogEnd + 16
 	r.appendLargeBatches(end)
@@ -116,6 +121,7 @@ func TestAReplayKeepsWhatAReaderBehindItNeeds(t *testing.T) {
 }
 
 func TestFollowerCachesOnlyRecentRecords(t *testing.T) {
+	suite.LongOnly(t)
 	r := newLargeLogTest(t)
 	const old, recent = batchCount + 1, largeLogEnd - 6
 	if !r.isCached(r.leader(), old) || r.isCached(r.follower(), old) {

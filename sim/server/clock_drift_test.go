@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/dirstate"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
@@ -30,6 +31,7 @@ func (s clockTest) expectUndisturbed() {
 }
 
 func TestDriftedClocksExpireByTheEarliest(t *testing.T) {
+	suite.LongOnly(t)
 	for _, errors := range [][]time.Duration{
 		{80 * time.Second, 40 * time.Second, 0},
 		{10 * time.Minute, 10 * time.Minute, 0},
@@ -56,6 +58,7 @@ func TestDriftedClocksExpireByTheEarliest(t *testing.T) {
 }
 
 func TestSmallClockStepDisturbsNothing(t *testing.T) {
+	suite.LongOnly(t)
 	for _, by := range []time.Duration{5 * time.Second, 10 * time.Minute, -10 * time.Minute} {
 		t.Run(fmt.Sprint(by), func(t *testing.T) {
 			s := newClockTest(t, nodeIDs(1, 2, 3), shortRetention, 0, 0, 0)
@@ -84,6 +87,7 @@ func TestSmallClockStepOfAStandaloneNodeAwaitsTheProbation(t *testing.T) {
 }
 
 func TestRetentionRunsWithDriftAndAStoppedVoter(t *testing.T) {
+	suite.LongOnly(t)
 	s := newClockTest(t, nodeIDs(1, 2, 3), shortRetention, time.Minute, 0, 0)
 	s.kill(s.nodes[2], 15*time.Second)
 	s.produce(0, "k", nil)
@@ -105,6 +109,7 @@ func (s clockTest) expectRecord(want bool) {
 // After a suspend or a downtime, the wall clock has advanced and the monotonic clock has not. To
 // simulate that, all clocks begin behind, and the others advance while node 1 is away.
 func TestNodeRejoinsAfterAWeekend(t *testing.T) {
+	suite.LongOnly(t)
 	const weekend = 60 * time.Hour
 	withAndWithoutRestart(t, func(t *testing.T, restart bool) {
 		s := newClockTest(t, nodeIDs(1, 2, 3), "", -weekend, -weekend, -weekend)
@@ -125,6 +130,7 @@ func TestNodeRejoinsAfterAWeekend(t *testing.T) {
 }
 
 func TestUnsetClocksAreOutvoted(t *testing.T) {
+	suite.LongOnly(t)
 	for _, errors := range [][]time.Duration{
 		{0, 0, -56 * year},
 		{0, -26 * year},
@@ -153,6 +159,7 @@ func TestDisputeEndsWhenTheClocksAreSynchronized(t *testing.T) {
 }
 
 func TestClockIsConfirmedWhenTheVotersReturn(t *testing.T) {
+	suite.LongOnly(t)
 	s := newClockTest(t, nodeIDs(1, 2, 3), "", 0, 0, 0)
 	for _, n := range s.nodes[1:] {
 		s.kill(n, 0)
@@ -165,6 +172,7 @@ func TestClockIsConfirmedWhenTheVotersReturn(t *testing.T) {
 }
 
 func TestCorrectedClockStampsAndValidatesAtOnce(t *testing.T) {
+	suite.LongOnly(t)
 	const bothLimits = "log.message.timestamp.before.max.ms=60000 "
 	for _, voters := range [][]kafka.BrokerID{nil, {1, 2, 3}} {
 		for _, kind := range []string{"CreateTime", "LogAppendTime"} {
@@ -205,6 +213,7 @@ func TestStateFromABriefStepBackKeepsItsLifetime(t *testing.T) {
 }
 
 func TestClockErrorsDoNotShortenATransaction(t *testing.T) {
+	suite.LongOnly(t)
 	s := newClockTest(t, nodeIDs(1, 2, 3), "transaction.state.log.num.partitions=1", 0, 0, 0)
 	s.call(s.nodes[0], &kmsg.FindCoordinatorRequest{Version: 1, CoordinatorKey: "x",
 		CoordinatorType: 1})
@@ -242,6 +251,7 @@ func TestClockErrorsDoNotShortenATransaction(t *testing.T) {
 }
 
 func TestTokenExpiresByTheEarliestClock(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	active, _, _ := s.roles()
 	s.envelope(active, "", alice, "10.0.0.7",
@@ -256,6 +266,7 @@ func TestTokenExpiresByTheEarliestClock(t *testing.T) {
 }
 
 func TestDriftedClocksUploadAndOffload(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1000")
 	s.first.MissetClock(2 * time.Minute)
 	s.world.RunFor(10 * time.Second)

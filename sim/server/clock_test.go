@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/dirstate"
 	"odradek/core/protocol/walltime"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
@@ -21,6 +22,7 @@ func withAndWithoutRestart(t *testing.T, test func(t *testing.T, restart bool)) 
 }
 
 func TestWrongClockDeletesNothing(t *testing.T) {
+	suite.LongOnly(t)
 	for _, c := range []struct {
 		voters []kafka.BrokerID
 		nodes  int
@@ -57,6 +59,7 @@ func TestWrongClockDeletesNothing(t *testing.T) {
 }
 
 func TestSoleReplicaServesWithAClockInThePast(t *testing.T) {
+	suite.LongOnly(t)
 	s := newClockTest(t, nodeIDs(1, 2, 3), "", -year, 0, 0)
 	for _, topic := range []string{"t", kafka.ConsumerOffsetsTopic} {
 		s.reassign(s.nodes[0], topic, 1)
@@ -83,6 +86,7 @@ func TestControllerWithAWrongClockResigns(t *testing.T) {
 }
 
 func TestRunawayClockIsOutvoted(t *testing.T) {
+	suite.LongOnly(t)
 	s := newClockTest(t, nodeIDs(1, 2, 3), "log.retention.ms=100000", 0, 0, 0)
 	s.fill()
 	for range 200 {
@@ -94,6 +98,7 @@ func TestRunawayClockIsOutvoted(t *testing.T) {
 }
 
 func TestAllClocksStepTogether(t *testing.T) {
+	suite.LongOnly(t)
 	for _, voters := range [][]kafka.BrokerID{nil, {1, 2, 3}} {
 		withAndWithoutRestart(t, func(t *testing.T, restart bool) {
 			s := newClockTest(t, voters, "", make([]time.Duration, max(len(voters), 1))...)
@@ -139,6 +144,7 @@ func TestSizeRetentionIgnoresTheClock(t *testing.T) {
 const anyTimestamp = "log.message.timestamp.after.max.ms=9223372036854775807 "
 
 func TestRecordAheadOfTheClockExpires(t *testing.T) {
+	suite.LongOnly(t)
 	withAndWithoutRestart(t, func(t *testing.T, restart bool) {
 		s := newClockTest(t, nil, anyTimestamp+"log.retention.ms=40000", 0)
 		s.produce(year, "k", nil)
@@ -200,6 +206,7 @@ func TestTombstoneOutlastsAWrongClock(t *testing.T) {
 }
 
 func TestWrongClocksLeaveTheBucketAlone(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1000")
 	s.write("a", "b")
 	s.world.RunFor(5 * time.Second)
@@ -212,6 +219,7 @@ func TestWrongClocksLeaveTheBucketAlone(t *testing.T) {
 }
 
 func TestWrongClocksKeepTokens(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	active, _, _ := s.roles()
 	s.envelope(active, "", alice, "10.0.0.7", &kmsg.CreateDelegationTokenRequest{Version: 3})
@@ -281,6 +289,7 @@ func TestStateFromAClockInTheFutureExpires(t *testing.T) {
 }
 
 func TestTokenFromAClockInTheFutureExpires(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
 	clockTest{s}.misset(year, false, s.nodes...)
 	active, _, _ := s.roles()

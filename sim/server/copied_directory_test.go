@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/cluster"
 )
 
 // An operator copies a directory while its node runs, and again after a clean shutdown. The second
 // pass deletes nothing, so the copy keeps the journal of the first.
 func TestSecondCopyPassKeepsAllRecords(t *testing.T) {
+	suite.LongOnly(t)
 	for _, restarts := range []int{0, 1} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 		s.assignTo(s.first)

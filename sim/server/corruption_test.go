@@ -124,6 +124,7 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 // A replica tries to repair itself as soon as it has handed over, however long its attempts have
 // failed. The controller may soon make it the leader again, and a leader cannot re-replicate.
 func TestHandOverEndsTheRepairsPause(t *testing.T) {
+	suite.LongOnly(t)
 	// With a short lag time, the periodic check of the ISR hands over between two attempts.
 	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"},
 		config.Entry{Name: config.ReplicaLagTimeMs, Value: "1000"})
@@ -148,6 +149,7 @@ func TestHandOverEndsTheRepairsPause(t *testing.T) {
 // A single fetch from a closed segment detects corruption, even if the segment is in the page cache
 // and was verified earlier.
 func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
+	suite.LongOnly(t)
 	r := newCorruptionTest(t, config.Entry{Name: "log.segment.bytes", Value: "1048576"},
 		config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
 	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
@@ -177,6 +179,7 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 // Batches 2, 4 and 6 are each intact on only one replica, a different one for each batch. Batch 15
 // is corrupt on all replicas.
 func TestRepairKeepsTheLastCopy(t *testing.T) {
+	suite.LongOnly(t)
 	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
 	for i, n := range r.nodes {
 		r.flip(n, 2+2*i, 9)
@@ -196,6 +199,7 @@ func TestRepairKeepsTheLastCopy(t *testing.T) {
 // leader must be repaired from it. Batch 15 is corrupt on all replicas, and the follower must keep
 // its log.
 func TestOfflineLogRepairsTheLeaderAndStays(t *testing.T) {
+	suite.LongOnly(t)
 	r := newCorruptionTest(t)
 	follower, half := r.follower(), r.intact[:len(r.intact)/2]
 	follower.Kill()
@@ -220,6 +224,7 @@ func TestOfflineLogRepairsTheLeaderAndStays(t *testing.T) {
 // The scrub must resume where it stopped, because a full pass takes 10 seconds and the node never
 // runs for more than 4.
 func TestScrubResumesAfterRestarts(t *testing.T) {
+	suite.LongOnly(t)
 	r := newCorruptionTest(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "65536"})
 	n := r.follower()
 	n.Kill()
@@ -237,6 +242,7 @@ func TestScrubResumesAfterRestarts(t *testing.T) {
 }
 
 func TestNewVoterOfCorruptMetadata(t *testing.T) {
+	suite.LongOnly(t)
 	const dir = kafka.MetadataTopic + "-0"
 	for suffix, snapshotBytes := range map[string]string{".log": "10000000", ".checkpoint": "500"} {
 		t.Run(suffix, func(t *testing.T) {

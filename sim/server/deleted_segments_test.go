@@ -14,6 +14,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
@@ -91,6 +92,7 @@ func (r *diskRig) fetch(offset kafka.Offset) kmsg.FetchResponseTopicPartition {
 }
 
 func TestDeletedOldestSegmentsAdvanceTheLogStart(t *testing.T) {
+	suite.LongOnly(t)
 	stops := []struct {
 		name string
 		// stop ends the node's run, or prepares for a deletion while it runs.
@@ -137,6 +139,7 @@ func TestDeletedOldestSegmentsAdvanceTheLogStart(t *testing.T) {
 }
 
 func TestDeletedOldestSegmentsReturnFromAReplica(t *testing.T) {
+	suite.LongOnly(t)
 	for _, running := range []bool{false, true} {
 		r := newSegmentRig(t, 1, 2)
 		if !running {
@@ -156,6 +159,7 @@ func TestDeletedOldestSegmentsReturnFromAReplica(t *testing.T) {
 
 // The deletion takes the disk from just above cluster.healing.disk.high.percent to just below it.
 func TestDeletedOldestSegmentsDoNotRefillTheDisk(t *testing.T) {
+	suite.LongOnly(t)
 	for policy, start := range map[string]kafka.Offset{"delete": 3, "compact": 0} {
 		for _, running := range []bool{false, true} {
 			t.Run(fmt.Sprint(policy, running), func(t *testing.T) {
@@ -250,6 +254,7 @@ func TestDeletedEmptySegmentIsRecreated(t *testing.T) {
 }
 
 func TestMissingTailNeedsAnOperator(t *testing.T) {
+	suite.LongOnly(t)
 	for _, replicas := range [][]int32{{1}, {1, 2}} {
 		for _, bases := range [][]kafka.Offset{{3}, {0, 1, 2, 3}} {
 			t.Run(fmt.Sprint(replicas, bases), func(t *testing.T) {

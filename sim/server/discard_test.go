@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -87,6 +88,7 @@ func loseLeaderWhileUnmounted(t *testing.T) (s *replicaSet, mount func(*server.N
 }
 
 func TestAReturningDiskWinsAnUncleanElection(t *testing.T) {
+	suite.LongOnly(t)
 	s, mount := loseLeaderWhileUnmounted(t)
 	mount(s.third)
 	s.electUncleanly()
@@ -95,6 +97,7 @@ func TestAReturningDiskWinsAnUncleanElection(t *testing.T) {
 }
 
 func TestRecordsThatAnUncleanLeaderLacksAreSetAside(t *testing.T) {
+	suite.LongOnly(t)
 	s, mount := loseLeaderWhileUnmounted(t)
 	want, _ := s.first.Disk().Contents(firstSegment)
 	s.electUncleanly()
@@ -153,6 +156,7 @@ func (s *replicaSet) commitKeys(keys ...string) {
 }
 
 func TestARemovedReplicaStaysUntilTheLeaderIsVerified(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.commitKeys("precious")
 	if s.assignTo(s.first, s.second); strayBytes(s.third) != nil {
@@ -192,6 +196,7 @@ func compactWithoutFollower(t *testing.T, stop func(*server.Node), keys ...strin
 // The follower's corrupt batch cannot be repaired in place, because compaction has removed records
 // from the leader's copy. The follower must re-replicate the log.
 func TestRepairByReplicatingAgain(t *testing.T) {
+	suite.LongOnly(t)
 	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
 	s.corruptText(s.second, "precious")
 	s.steps(s.second.Start)
@@ -207,6 +212,7 @@ func TestRepairByReplicatingAgain(t *testing.T) {
 // the old log until the leader is repaired, even though it crashed before checkpointing a high
 // watermark.
 func TestACompactedLogStaysUntilTheLeaderIsVerified(t *testing.T) {
+	suite.LongOnly(t)
 	s := compactWithoutFollower(t, (*server.Node).Kill, "precious")
 	s.steps(s.first.Stop, s.first.Start)
 	intact := s.corruptText(s.first, "precious")
@@ -221,6 +227,7 @@ func TestACompactedLogStaysUntilTheLeaderIsVerified(t *testing.T) {
 
 // Compaction has rewritten the leader's corrupt batch, so the follower's copy cannot repair it.
 func TestTheLastCopyOfACompactedBatchIsKept(t *testing.T) {
+	suite.LongOnly(t)
 	s := compactWithoutFollower(t, (*server.Node).Kill, "churn", "precious")
 	s.steps(s.first.Stop, s.first.Start)
 	s.corruptText(s.first, "precious")

@@ -34,8 +34,8 @@ func TestDiskSequences(t *testing.T) {
 //
 //soak:random
 func TestRandomDiskSequences(t *testing.T) {
+	suite.LongOnly(t)
 	const rounds, actions = 4, 2
-	suite.QuickChecks(t, 10)
 	eachRigKind(t, func(t *testing.T, cluster bool) {
 		enumerate.Random(t, enumerate.Bounds{Deviations: 30, Depth: 2 + rounds*(2*actions+1)},
 			func(c *enumerate.Case) { runDiskSequence(c, cluster, rounds, actions) })

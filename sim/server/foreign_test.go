@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -34,6 +35,7 @@ func (s *replicaSet) misdirect() []byte {
 // The only replica has foreign batches. A new follower does not get them, and a backup repairs
 // them although some of them are deleted.
 func TestForeignBatchesOfEqualSizeAreNotReplicated(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.commitKeys("first")
 	s.commitKeys("second")
@@ -53,6 +55,7 @@ func TestForeignBatchesOfEqualSizeAreNotReplicated(t *testing.T) {
 
 // A backup cannot vouch for the gaps that compaction has left, but the digest confirms them.
 func TestABackupRepairsForeignBatchesInACompactedLog(t *testing.T) {
+	suite.LongOnly(t)
 	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
 	s.world.RunFor(time.Minute)
 	intact := s.misdirect()
@@ -173,6 +176,7 @@ func (s *replicaSet) fetchFromFirst() (records []byte) {
 
 // The consumer's fetch finds the header, and its repair exposes the foreign batch.
 func TestAGarbledHeaderDoesNotHideAForeignBatch(t *testing.T) {
+	suite.LongOnly(t)
 	s, intact := newSpanOfFive(t)
 	changeBatch(s.first, 1, makeForeign)
 	changeBatch(s.first, 3, garbleHeader)
@@ -181,6 +185,7 @@ func TestAGarbledHeaderDoesNotHideAForeignBatch(t *testing.T) {
 }
 
 func TestAFollowerReceivesNoForeignBatchBeforeAGarbledHeader(t *testing.T) {
+	suite.LongOnly(t)
 	s, intact := newSpanOfFive(t)
 	s.assignTo(s.first)
 	s.world.RunFor(2 * time.Minute)
@@ -193,6 +198,7 @@ func TestAFollowerReceivesNoForeignBatchBeforeAGarbledHeader(t *testing.T) {
 }
 
 func TestReplicasWithGarbledHeadersInOneSpanRepairEachOther(t *testing.T) {
+	suite.LongOnly(t)
 	s, intact := newSpanOfFive(t)
 	changeBatch(s.first, 1, garbleHeader)
 	changeBatch(s.second, 3, garbleHeader)
@@ -202,6 +208,7 @@ func TestReplicasWithGarbledHeadersInOneSpanRepairEachOther(t *testing.T) {
 }
 
 func TestTheOnlyReplicaServesTheBatchesBeforeAGarbledHeader(t *testing.T) {
+	suite.LongOnly(t)
 	s, intact := newSpanOfFive(t)
 	s.assignTo(s.first)
 	s.world.RunFor(2 * time.Minute)
@@ -212,6 +219,7 @@ func TestTheOnlyReplicaServesTheBatchesBeforeAGarbledHeader(t *testing.T) {
 }
 
 func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideTheEndOfASpan(t *testing.T) {
+	suite.LongOnly(t)
 	s, intact := newSpanOfFive(t)
 	(&tieredSet{replicaSet: s}).trimBefore(2)
 	changeBatch(s.first, 1, garbleHeader)
@@ -227,6 +235,7 @@ func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideTheEndOfASpan(t *testing.T)
 
 // The follower's log ends in the gap after the corrupt batch, so only the digest confirms its copy.
 func TestAFlippedBaseOffsetBeforeAGapIsRepaired(t *testing.T) {
+	suite.LongOnly(t)
 	for _, mask := range []kafka.Offset{64, 1 << 24} {
 		s := compactWithoutFollower(t, (*server.Node).Stop, "precious")
 		s.steps(s.first.Stop, s.first.Start)

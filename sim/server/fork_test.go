@@ -91,6 +91,7 @@ func (s *replicaSet) expectNothingReused() {
 }
 
 func TestForkReusesNoEpochOrProducerID(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkFromOutdatedController(t)
 	s.expectBrokersExit()
 	s.startBrokers()
@@ -98,6 +99,7 @@ func TestForkReusesNoEpochOrProducerID(t *testing.T) {
 }
 
 func TestBrokersWithSnapshotsBeyondTheForkKeepTheirPartitions(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkFromOutdatedController(t, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
 	s.expectBrokersExit()
 	s.startBrokers()
@@ -161,6 +163,7 @@ func forkWithOutdatedISR(t *testing.T, flags ...config.Entry) *replicaSet {
 }
 
 func TestForkElectsTheMostCompleteLog(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkWithOutdatedISR(t)
 	s.steps(s.all[3].Kill, s.all[3].Start)
 	s.world.RunFor(2 * controller.RecoveryTimeout)
@@ -172,6 +175,7 @@ func TestForkElectsTheMostCompleteLog(t *testing.T) {
 }
 
 func TestForkWaitsBrieflyIfUncleanElectionIsEnabled(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkWithOutdatedISR(t, config.Entry{Name: config.UncleanLeaderElection, Value: "true"})
 	s.steps(s.second.Start)
 	s.world.RunFor(controller.RecoveryTimeout)
@@ -192,6 +196,7 @@ func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 // A controller that finds the new voter set cannot tell which voters were lost. A failover may keep
 // any prefix of the log, so the ISRs must be discarded before that record.
 func TestForkSurvivesAFailoverAfterItsVoterSet(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
 	n := s.all[3]
 	s.giveUpVoters(n, 3, 5)
@@ -243,6 +248,7 @@ func TestForkKnowsLostVotersThatTheSettingsOmit(t *testing.T) {
 // Odradek 0.3 forked without raising epochs and producer IDs. The first later controller does that,
 // typically while a rolling upgrade has stopped a broker.
 func TestUpgradeLongAfterAForkKeepsTheLeaders(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	n := s.all[3]
 	s.world.RunFor(reportDelay) // the brokers exit if the fork lacks metadata that they have
@@ -260,6 +266,7 @@ func TestUpgradeLongAfterAForkKeepsTheLeaders(t *testing.T) {
 }
 
 func TestForkRecoversAReplicaWhoseDiskIsReplacedMeanwhile(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkWithOutdatedISR(t)
 	s.emptyDisk(s.third)
 	s.steps(s.second.Start, s.third.Start)
@@ -274,6 +281,7 @@ func TestForkRecoversAReplicaWhoseDiskIsReplacedMeanwhile(t *testing.T) {
 }
 
 func TestForkWaitsForAnOperatorIfTheISRIsLost(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSet(t, config.FlushDurable, "1", 3, 4, 5)
 	s.steps(s.all[0].Stop, s.all[1].Stop)
 	s.giveUpVoters(s.all[3], 3, 5)
@@ -287,6 +295,7 @@ func TestForkWaitsForAnOperatorIfTheISRIsLost(t *testing.T) {
 }
 
 func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
+	suite.LongOnly(t)
 	s := forkWithOutdatedISR(t)
 	s.call(s.first, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 5000})
 	s.steps(s.second.Start, s.third.Start)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -56,6 +57,7 @@ func TestAllDisksFull(t *testing.T) {
 }
 
 func TestFullQuorumLeaderResigns(t *testing.T) {
+	suite.LongOnly(t)
 	for _, reserve := range []bool{true, false} {
 		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
 		full := s.controller()
@@ -71,6 +73,7 @@ func TestFullQuorumLeaderResigns(t *testing.T) {
 }
 
 func TestAReplicaOnTheFullOneOfTwoDisksLeavesTheISR(t *testing.T) {
+	suite.LongOnly(t)
 	for _, leads := range []bool{true, false} {
 		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
 		full, leader := s.third, s.first

@@ -204,6 +204,7 @@ func TestEmptyMajorityDoesNotOverwriteMetadata(t *testing.T) {
 // Both histories have epoch 1, led by node 1, and the second is longer. The usual log divergence
 // check therefore finds nothing, but the broker must still reject the second history.
 func TestRunningBrokerRejectsCoincidingHistory(t *testing.T) {
+	suite.LongOnly(t)
 	eachHistoryCase(t, func(t *testing.T, c historyCase) {
 		m := c.start(t, nodeIDs(1), 1, 2)
 		m.createTopic("orders", 2)
@@ -224,6 +225,7 @@ func TestRunningBrokerRejectsCoincidingHistory(t *testing.T) {
 }
 
 func TestSecondHistoryYieldsToTheMajority(t *testing.T) {
+	suite.LongOnly(t)
 	m := historyCase{}.start(t, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.stop(3)
 	remount, _ := m.unmount(1), m.unmount(2)
@@ -238,6 +240,7 @@ func TestSecondHistoryYieldsToTheMajority(t *testing.T) {
 // Node 3 lacks a committed topic, so the two voters with empty disks must elect neither node 3 nor
 // each other.
 func TestEmptyVotersElectNoLeader(t *testing.T) {
+	suite.LongOnly(t)
 	m := historyCase{}.start(t, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.stop(3)
 	m.agree(3, 1, 2)

@@ -195,6 +195,7 @@ func hangDisk(d *disk.Disk, spared int) (thaw func()) {
 // A power loss discards a replica that was being created on a stalled disk, although the metadata
 // already names its directory. The broker must create the replica again.
 func TestPowerLossDuringADetachedCreation(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSet(t, config.FlushDurable, "2", 4)
 	d := s.addDataDisk(s.first)
 	d.Stall()

@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 )
 
@@ -80,6 +81,7 @@ func newReplicaSetAmongKafka(t *testing.T) *replicaSet {
 }
 
 func TestForwardingToKafka(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetAmongKafka(t)
 	s.do(func(on *task.Task, of *client.Client) {
 		conn := mustConnect(func() *client.Conn { return of.Leader(on, s.topic) })
@@ -99,6 +101,7 @@ func TestForwardingToKafka(t *testing.T) {
 }
 
 func TestARejectedHandOverDoesNotFreezeTheISR(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetAmongKafka(t)
 	for _, n := range s.nodes {
 		if !n.Disk().Corrupt(firstSegment, 100, 1) {
@@ -114,6 +117,7 @@ func TestARejectedHandOverDoesNotFreezeTheISR(t *testing.T) {
 }
 
 func TestALostELRMemberStartsUnderAKafkaController(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetAmongKafka(t)
 	s.steps(s.third.Stop, s.second.Stop)
 	s.second.Disk().RemoveAll("orders-0")

@@ -71,6 +71,7 @@ func (l *linkTest) limitAll(bytesPerSecond int64) {
 }
 
 func TestFollowerCatchesUpOverASlowLink(t *testing.T) {
+	suite.LongOnly(t)
 	l := newLinkTest(t)
 	l.follower.KeepDown()
 	l.follower.Kill()
@@ -83,6 +84,7 @@ func TestFollowerCatchesUpOverASlowLink(t *testing.T) {
 
 // The follower appends most of one large response while it arrives, but cannot flush it.
 func TestStreamedRecordsAreReportedOnlyOnceFlushed(t *testing.T) {
+	suite.LongOnly(t)
 	l := newLinkTest(t)
 	l.follower.KeepDown()
 	l.follower.Kill()
@@ -154,6 +156,7 @@ func TestQuorumKeepsItsLeaderOverSlowLinks(t *testing.T) {
 }
 
 func TestClusterRecoversFromSwappedAddresses(t *testing.T) {
+	suite.LongOnly(t)
 	l := newLinkTest(t)
 	a, b := l.follower.Node, l.controller.Node
 	for _, n := range l.nodes {

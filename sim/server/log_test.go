@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -30,6 +31,7 @@ func expectLogged(t testing.TB, report *sim.Report, patterns ...string) {
 }
 
 func TestAFailoverIsLoggedWithoutChangingTheRun(t *testing.T) {
+	suite.LongOnly(t)
 	run := func(logs bool) *sim.Report {
 		c := newLoggedCluster(t, logs)
 		n := c.leader()
@@ -52,6 +54,7 @@ func TestAFailoverIsLoggedWithoutChangingTheRun(t *testing.T) {
 }
 
 func TestALostQuorumIsLoggedAndUnready(t *testing.T) {
+	suite.LongOnly(t)
 	c := newLoggedCluster(t, true)
 	survivor := c.leader()
 	expect := func(want string) {
@@ -81,6 +84,7 @@ func TestALostQuorumIsLoggedAndUnready(t *testing.T) {
 }
 
 func TestAStalledDiskIsLogged(t *testing.T) {
+	suite.LongOnly(t)
 	c := newLoggedCluster(t, true)
 	c.leader().Disk().StallUntil(c.world.Now().Plus(9 * time.Second))
 	c.world.RunFor(12 * time.Second)
@@ -89,6 +93,7 @@ func TestAStalledDiskIsLogged(t *testing.T) {
 }
 
 func TestOnlyAnUnplannedStopWarnsOfTheISR(t *testing.T) {
+	suite.LongOnly(t)
 	for level, stop := range map[string]func(*server.Node){
 		"INFO": (*server.Node).Stop, "WARN": (*server.Node).Kill} {
 		c := newLoggedCluster(t, true)

@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/dev/testkit/suite"
 )
 
 // Two of three nodes are permanently lost. The survivor cannot lead until --lost-voters names them,
 // and then continues alone.
 func TestOneNodeContinuesAfterLosingTheMajority(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, 3, true)
 	c.world.RunFor(10 * time.Second)
 	survivor := c.nodes[1]
@@ -40,6 +42,7 @@ func TestOneNodeContinuesAfterLosingTheMajority(t *testing.T) {
 // A node listed in --lost-voters keeps its vote if it is reachable. Otherwise there would be two
 // clusters.
 func TestReachableLostVoterKeepsItsVote(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, 4, true)
 	c.world.RunFor(10 * time.Second)
 	mistaken := c.nodes[1]

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 )
 
@@ -44,6 +45,7 @@ func (r *diskRig) expectEmptyStart() {
 
 // Each loss happens twice, because accepting one must not accept the next.
 func TestLostLogStartsEmptyOnlyAfterAnUncleanElection(t *testing.T) {
+	suite.LongOnly(t)
 	removeDir := func(r *diskRig, _ int) {
 		for _, d := range r.node.Disks() {
 			d.RemoveAll(ordersDir)

@@ -14,6 +14,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 	"odradek/sim/simobjects"
@@ -128,6 +129,7 @@ func (r *rig) restartAll(stop func(*server.Node)) {
 }
 
 func TestCompactionGetsPastMalformedBatches(t *testing.T) {
+	suite.LongOnly(t)
 	r := newMalformedTopic(t, "log.cleaner.backoff.ms=1000\n")
 	r.expectMalformedListed()
 	r.restartAll(func(n *server.Node) { n.Kill() })
@@ -155,6 +157,7 @@ func TestCompactionGetsPastMalformedBatches(t *testing.T) {
 }
 
 func TestACorruptMalformedBatchIsRepaired(t *testing.T) {
+	suite.LongOnly(t)
 	const segment = "t-0/00000000000000000000.log"
 	r := newMalformedTopic(t, "log.scrub.interval.ms=60000\n")
 	r.restartAll(func(n *server.Node) { n.Stop() })
@@ -173,6 +176,7 @@ func TestACorruptMalformedBatchIsRepaired(t *testing.T) {
 }
 
 func TestMalformedBatchesAreFoundInRemoteStorage(t *testing.T) {
+	suite.LongOnly(t)
 	r := newMalformedTopic(t,
 		"remote.storage.url=s3://bucket\nremote.log.manager.task.interval.ms=2000\n")
 	r.setConfigs(r.nodes[0], "t", "remote.storage.enable=true", "local.retention.ms=1")

@@ -116,6 +116,7 @@ func (m *members) expectMembershipError(id kafka.BrokerID) {
 }
 
 func TestMemberDoesNotStartAlone(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, dynamic bool) {
 		for _, id := range nodeIDs(2, 4) {
 			m.stop(id)
@@ -169,6 +170,7 @@ func TestForkAndOriginalStayApart(t *testing.T) {
 }
 
 func TestTwoOfFiveVotersRecover(t *testing.T) {
+	suite.LongOnly(t)
 	for _, dynamic := range []bool{false, true} {
 		m, all := newMembers(t), nodeIDs(1, 2, 3, 4, 5)
 		m.add(dynamic, all, all...)
@@ -185,6 +187,7 @@ func TestTwoOfFiveVotersRecover(t *testing.T) {
 }
 
 func TestFirstNodeOnNewDisk(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.agree(3, 1, 2, 3)
@@ -208,6 +211,7 @@ func TestFirstNodeOnNewDisk(t *testing.T) {
 }
 
 func TestSingleNodeKeepsItsHistory(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.cluster.WaiveMetadataHistory() // nodes 1 and 9 are separate clusters
 	m.add(true, nodeIDs(9), 9)
@@ -263,6 +267,7 @@ func TestInitialControllers(t *testing.T) {
 // Odradek 0.2 and earlier let a cluster member run alone without recording that in meta.properties.
 // Such a node must not be able to rejoin its cluster.
 func TestUnrecordedForkCannotReturn(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)
 		n, restore := m.node[3], m.configure(3, false)

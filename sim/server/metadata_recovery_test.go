@@ -142,6 +142,7 @@ func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
 // A voter with a corrupt log knows where that log ended, so it can vote for a candidate that has at
 // least as many records.
 func TestACorruptVoterCompletesAMajority(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		m.shutDown(1)
 		m.start(1)
@@ -171,6 +172,7 @@ func TestOneOfTwoStaticVotersLosesItsLogAndVote(t *testing.T) {
 }
 
 func TestAllVotersLoseTheirQuorumState(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		before := m.node[1].Quorum().Epoch()
 		m.stop(1, 2, 3, 4)
@@ -199,6 +201,7 @@ func TestTheFirstNodeWithoutVotersNeedsJoin(t *testing.T) {
 }
 
 func TestANodeWithoutOtherVotersNeedsABackup(t *testing.T) {
+	suite.LongOnly(t)
 	for _, voters := range [][]kafka.BrokerID{nil, {1}} {
 		m := newMembers(t)
 		m.add(voters != nil, voters, 1)
@@ -247,6 +250,7 @@ func TestTheOnlyVoterIsReplacedByAnObserver(t *testing.T) {
 }
 
 func TestMetaPropertiesAreCorrectedOrRewritten(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		d := m.node[2].Disk()
 		m.stop(2)
@@ -268,6 +272,7 @@ func TestMetaPropertiesAreCorrectedOrRewritten(t *testing.T) {
 }
 
 func TestACorruptSnapshotIsReplaced(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3), Joins: true, Settings: config.Sources{
 		Flags: []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "1"},
@@ -337,6 +342,7 @@ func TestTheScrubRestoresNodeFiles(t *testing.T) {
 
 // A controller's directory has no clean shutdown marker, so its log is scanned at every startup.
 func TestAControllerNoticesACorruptLog(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, "durable", "2")
 	n := s.all[3]
 	for i, corrupt := range []func(){
@@ -357,6 +363,7 @@ func TestAControllerNoticesACorruptLog(t *testing.T) {
 }
 
 func TestAControllerNoticesAMissingLogWithoutItsCheckpoint(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, "durable", "2")
 	n := s.all[3]
 	s.steps(n.Stop, func() {
@@ -383,6 +390,7 @@ func lastBatchAt(d *disk.Disk) int64 {
 // Voters 1 and 3 start a second metadata history on formatted disks while voter 2 has no usable
 // log. Voter 2 must refuse to join that history.
 func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.agree(3, 1, 2, 3)
@@ -406,6 +414,7 @@ func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 // A node that has lost its quorum state cannot vote until it knows the epochs of all voters. Until
 // then it follows the leader and serves.
 func TestANodeServesBeforeItRecoversItsVote(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	all := nodeIDs(1, 2, 3, 4, 5)
 	m.add(false, all, all...)
@@ -439,6 +448,7 @@ func TestACorruptVoterRejectsAnotherVoterList(t *testing.T) {
 
 // The end of the lost log is unknown, but the other voter has every committed record.
 func TestOneOfTwoStaticVotersLosesItsMetadataDirectory(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.add(false, nodeIDs(1, 2), 1, 2)
 	m.agree(2, 1, 2)

@@ -8,10 +8,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 )
 
 // Nothing else wakes the new replica's fetch, which could wait for replica.fetch.wait.max.ms.
 func TestAMoveOfAnIdlePartitionHasNoBursts(t *testing.T) {
+	suite.LongOnly(t)
 	const rate, samplesPerSecond = 20_000, 10
 	s := startReplicaSet(t, nil, []kafka.BrokerID{4},
 		config.Entry{Name: config.MinInsyncReplicas, Value: "1"},

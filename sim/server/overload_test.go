@@ -7,11 +7,13 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 )
 
 // A new connection, the journal and both followers all need the busy shards.
 func TestProduceIsReplicatedDuringABacklog(t *testing.T) {
+	suite.LongOnly(t)
 	r := newCorruptionTest(t)
 	drained := false
 	for _, n := range r.nodes {

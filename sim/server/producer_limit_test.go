@@ -9,12 +9,14 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
 // A follower counts the producers that it replicates, so the bound and the detection of duplicates
 // both survive a failover.
 func TestProducerLimitSurvivesAFailover(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t, config.Entry{Name: "client.state.max.bytes", Value: "64000"})
 	active, a, b := s.roles()
 	s.create(active, "t", int32(a.ID), int32(b.ID), int32(active.ID))

@@ -13,6 +13,7 @@ import (
 	"odradek/core/peer"
 	"odradek/core/sasl"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -21,6 +22,7 @@ import (
 // A peer sends a request every 100 ms for 30 s, while the source of its credentials hangs for a
 // time. Requests may fail or be slow only from failFrom to failTo.
 func TestReauthenticationDuringAnOutage(t *testing.T) {
+	suite.LongOnly(t)
 	const second = time.Second
 	for name, c := range map[string]struct {
 		sessionMs        string

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/protocol/healing/healingconfig"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/disk"
 )
@@ -35,6 +36,7 @@ func (s *replicaSet) setClusterConfig(name, value string) {
 }
 
 func TestAWithdrawnReliefIsNotResumed(t *testing.T) {
+	suite.LongOnly(t)
 	s, spare := startRelief(t)
 	s.steps(s.first.Kill)
 	s.setClusterConfig(healingconfig.ExcludedTopics, "orders")
@@ -46,6 +48,7 @@ func TestAWithdrawnReliefIsNotResumed(t *testing.T) {
 }
 
 func TestAReliefIsResumedAtItsRate(t *testing.T) {
+	suite.LongOnly(t)
 	s, spare := startRelief(t)
 	s.steps(s.first.Kill, s.first.Start)
 	if !hasName(spare, "", "-delete") {
@@ -58,6 +61,7 @@ func TestAReliefIsResumedAtItsRate(t *testing.T) {
 }
 
 func TestAReliefThatAnOperatorTookOverIsResumed(t *testing.T) {
+	suite.LongOnly(t)
 	s, spare := startRelief(t)
 	s.steps(func() { s.setClusterConfig(config.AlterLogDirsRate, "1024") })
 	s.requestDir("orders", "/spare")

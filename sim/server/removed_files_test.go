@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/broker"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/disk"
 )
 
@@ -108,6 +109,7 @@ func TestNodeRunsAgainAfterASegmentWasEmptied(t *testing.T) {
 }
 
 func TestDirectoryWithoutItsFilesLeavesTheISR(t *testing.T) {
+	suite.LongOnly(t)
 	for _, c := range removals() {
 		t.Run(c.name, func(t *testing.T) {
 			r := newRemovalRig(t, rigOptions{cluster: true, dataDirs: []string{"/a", "/b"}}, 1, 2)

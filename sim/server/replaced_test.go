@@ -9,9 +9,11 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 )
 
 func TestAReturningNodeDeletesItsReplacedLog(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.commitKeys("precious")
 	s.steps(s.third.Kill)
@@ -28,6 +30,7 @@ func TestAReturningNodeDeletesItsReplacedLog(t *testing.T) {
 }
 
 func TestAReturningNodeKeepsTheLastIntactCopy(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.commitKeys("precious")
 	s.steps(s.third.Kill)
@@ -42,6 +45,7 @@ func TestAReturningNodeKeepsTheLastIntactCopy(t *testing.T) {
 }
 
 func TestAReturningNodeKeepsRecordsThatTheLeaderLacks(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.commitKeys("common")
 	s.steps(s.second.Kill, s.third.Kill)
@@ -60,6 +64,7 @@ func TestAReturningNodeKeepsRecordsThatTheLeaderLacks(t *testing.T) {
 
 // The former leader follows the metadata, but cannot reach the new leader to compare their logs.
 func TestAReplacedReplicaKeepsWhatAnUncleanElectionHasLost(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.assignTo(s.first, s.second)
 	s.steps(s.second.Kill)
@@ -84,6 +89,7 @@ func (s *replicaSet) passRetention() {
 }
 
 func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.second.Kill, s.third.Kill, s.first.Stop, s.first.Start) // a new leader epoch
 	s.commitKeys("precious")
@@ -116,6 +122,7 @@ func failTailCopy(t *testing.T) *replicaSet {
 }
 
 func TestAFailedCopyOfATailIsRetried(t *testing.T) {
+	suite.LongOnly(t)
 	s := failTailCopy(t)
 	s.passRetention()
 	s.steps(s.second.Stop, s.second.Start) // a new leader epoch repeats the verification
@@ -130,6 +137,7 @@ func TestAFailedCopyOfATailIsRetried(t *testing.T) {
 }
 
 func TestARetriedTailIncludesWhatALaterElectionHasLost(t *testing.T) {
+	suite.LongOnly(t)
 	s := failTailCopy(t)
 	s.steps(s.second.Kill)
 	s.assignTo(s.third)
@@ -147,6 +155,7 @@ func TestARetriedTailIncludesWhatALaterElectionHasLost(t *testing.T) {
 }
 
 func TestAnUncopiedTailSurvivesARestart(t *testing.T) {
+	suite.LongOnly(t)
 	s := failTailCopy(t)
 	s.passRetention()
 	s.steps(s.first.Kill, s.first.Disk().Unsqueeze, s.first.Start)
@@ -157,6 +166,7 @@ func TestAnUncopiedTailSurvivesARestart(t *testing.T) {
 }
 
 func TestAReplacedLogIsDeletedWithItsTopic(t *testing.T) {
+	suite.LongOnly(t)
 	for _, down := range []bool{false, true} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 		s.steps(s.third.Kill)
@@ -196,6 +206,7 @@ func TestAReplacedLogOfAnUnknownTopicIsKept(t *testing.T) {
 }
 
 func TestAReplacedLogOutlivesAForkThatLosesItsTopic(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(func() { s.deleteTopic("orders") }, s.all[3].Stop, func() { s.do(s.createOrders) })
 	s.commitKeys("precious")

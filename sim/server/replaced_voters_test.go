@@ -122,6 +122,7 @@ func (c chartCluster) expectUnformatted(ids ...kafka.BrokerID) {
 }
 
 func TestStaticVotersChooseARandomClusterID(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	seen := map[string]bool{"random": true}
 	for seed, voters := range []int{3, 3, 5} {
@@ -154,6 +155,7 @@ func TestRandomClusterIDSurvivesACrashDuringFormation(t *testing.T) {
 }
 
 func TestNewClusterNeedsAllVoters(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for _, clusterID := range []string{"", "fixedByTheDeployment0A"} {
 		c := newChartCluster(t, 1, 3, clusterID)
@@ -179,6 +181,7 @@ func TestNewClusterNeedsAllVoters(t *testing.T) {
 }
 
 func TestOneOfTwoVotersGetsANewDisk(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for _, replaced := range nodeIDs(1, 2) {
 		c := newChartCluster(t, 1, 2, "")
@@ -191,6 +194,7 @@ func TestOneOfTwoVotersGetsANewDisk(t *testing.T) {
 
 // The cluster has another ID, as it does after an upgrade from the chart of release 0.5.
 func TestEmptyVotersWaitForTheirCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	c := newChartCluster(t, 1, 3, "bc4c91338d2f626342cc0A")
 	id := c.form()
@@ -211,6 +215,7 @@ func TestEmptyVotersWaitForTheirCluster(t *testing.T) {
 }
 
 func TestAllVotersReturnAfterARecovery(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for _, recovery := range []struct {
 		clusterID   string
@@ -239,6 +244,7 @@ func TestAllVotersReturnAfterARecovery(t *testing.T) {
 }
 
 func TestReplacementsDoNotReportTheFlagAsIgnored(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	c := newChartCluster(t, 1, 3, "random")
 	id := c.form()
@@ -256,6 +262,7 @@ func TestReplacementsDoNotReportTheFlagAsIgnored(t *testing.T) {
 }
 
 func TestLostVotersCanStaySet(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for _, clusterID := range []string{"random", "formattedByKafkaTool0A"} {
 		t.Run(clusterID, func(t *testing.T) { leaveLostVotersSet(t, clusterID) })
@@ -312,6 +319,7 @@ func TestReplacementSurvivesACrashWhileItRejoins(t *testing.T) {
 }
 
 func TestReplacementsDoNotElectALeaderOfTheirOwn(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	c := newChartCluster(t, 1, 3, "random")
 	id := c.form()

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -49,6 +50,7 @@ func creationCode(response kmsg.Response) kafka.ErrorCode {
 // The request's task runs again only after the node has loaded another leader's records, which
 // have the offsets of its own.
 func TestATruncatedDecisionIsNotAcknowledged(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t)
 	active, a, b := s.roles()
 	var class task.Class
@@ -88,6 +90,7 @@ func TestATruncatedDecisionIsNotAcknowledged(t *testing.T) {
 
 // The quorum permits a voter change only under conditions that it checks in one epoch.
 func TestAVoterChangeIsNotAppendedInALaterEpoch(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
 	epoch := m.agree(3, 1, 2, 3)

@@ -143,6 +143,7 @@ func (s *replicaSet) move(topic string, count int, nodes ...*server.Node) {
 }
 
 func TestAReplicaRetiresWithoutAReadIfTwoRemain(t *testing.T) {
+	suite.LongOnly(t)
 	// Each case returns the step after which the third node can free the space.
 	for name, prepare := range map[string]func(*meteredSet) func(){
 		"running": func(s *meteredSet) func() {
@@ -199,6 +200,7 @@ func (s *replicaSet) createFilled(topic string, count, size int) {
 }
 
 func TestASoleRemainingReplicaIsReadAtTheHealersRate(t *testing.T) {
+	suite.LongOnly(t)
 	const partitions, expected = 8, retiredBytes / retireRate * time.Second
 	for _, restarts := range []bool{false, true} {
 		s := newMeteredSet(t)
@@ -216,8 +218,9 @@ func TestASoleRemainingReplicaIsReadAtTheHealersRate(t *testing.T) {
 }
 
 func TestManyReplicasRetireTogetherAndAheadOfSlowOnes(t *testing.T) {
+	suite.LongOnly(t)
 	const slow = 8
-	many := suite.Size(60, 500)
+	const many = 500
 	s := newMeteredSet(t)
 	s.createFilled("sole", slow, retiredBytes/slow)
 	s.createFilled("many", many, 100)
@@ -236,6 +239,7 @@ func TestManyReplicasRetireTogetherAndAheadOfSlowOnes(t *testing.T) {
 }
 
 func TestARemovedLeadersUncommittedRecordsAreNotKept(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.world.PartitionLink(s.first.Node, s.second.Node)
 	s.world.PartitionLink(s.first.Node, s.third.Node)
@@ -259,6 +263,7 @@ func TestARemovedLeadersUncommittedRecordsAreNotKept(t *testing.T) {
 // The new leader's log is longer than the stray, and is not read. The former leader has crashed
 // before it could checkpoint its high watermark.
 func TestLeaderEpochsRevealWhatAnUncleanElectionHasLost(t *testing.T) {
+	suite.LongOnly(t)
 	for _, running := range []bool{false, true} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 		s.commitKeys("common")
@@ -289,6 +294,7 @@ func TestLeaderEpochsRevealWhatAnUncleanElectionHasLost(t *testing.T) {
 
 // A fork loses the topic. Its namesake has a longer log in the stray's leader epoch.
 func TestAStrayIsNotComparedWithARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(func() { s.deleteTopic("orders") }, s.all[3].Stop, func() { s.do(s.createOrders) })
 	s.commitKeys("precious")
@@ -316,6 +322,7 @@ func TestAStrayIsNotComparedWithARecreatedTopic(t *testing.T) {
 // Earlier releases mark only the strays that their startup sets aside. An unmarked one may be a
 // backup, or may have records that an election lost before retention passed them.
 func TestOnlyTheMarkedStraysOfAnEarlierReleaseAreRetired(t *testing.T) {
+	suite.LongOnly(t)
 	const marked, unmarked = "orders-0.1-stray", "orders-0.2-stray"
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.third.Stop)

@@ -139,6 +139,7 @@ func startInTurn(t *testing.T, seed uint64, joins bool) *operatedCluster {
 }
 
 func TestAFullRestartLogsNoWarning(t *testing.T) {
+	suite.LongOnly(t)
 	routinely(t, func(c *operatedCluster) {
 		a, b, last := c.nodes[0], c.nodes[1], c.nodes[2]
 		c.stop(0, a, b, last)
@@ -154,6 +155,7 @@ func TestAFullRestartLogsNoWarning(t *testing.T) {
 }
 
 func TestARollingRestartLogsNoWarning(t *testing.T) {
+	suite.LongOnly(t)
 	routinely(t, func(c *operatedCluster) {
 		c.configure(config.MinInsyncReplicas, "2")
 		c.underLoad(func() {
@@ -171,6 +173,7 @@ func TestARollingRestartLogsNoWarning(t *testing.T) {
 }
 
 func TestAddingAndDrainingABrokerLogsNoWarning(t *testing.T) {
+	suite.LongOnly(t)
 	routinely(t, func(c *operatedCluster) {
 		added := c.add(5 * time.Second)
 		c.move("shared", 4, 2, 3)
@@ -199,6 +202,7 @@ func TestWaitingToJoinDoesNotFloodTheLog(t *testing.T) {
 }
 
 func TestOnlyAStartAfterACrashReportsIt(t *testing.T) {
+	suite.LongOnly(t)
 	for name, crash := range map[string]func(*server.Node){
 		"kill": (*server.Node).Kill, "power loss": (*server.Node).PowerLoss} {
 		c := newOperatedCluster(t, 1, false)
@@ -219,6 +223,7 @@ func TestOnlyAStartAfterACrashReportsIt(t *testing.T) {
 }
 
 func TestFaultsThatResembleRoutineEventsWarn(t *testing.T) {
+	suite.LongOnly(t)
 	for _, test := range []struct {
 		name     string
 		fault    func(c *operatedCluster)

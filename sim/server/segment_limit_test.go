@@ -8,11 +8,13 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
 // Each replica rolls its own segments, so each must stop at its own limit.
 func TestAllReplicasLimitTheirSegments(t *testing.T) {
+	suite.LongOnly(t)
 	s := newAdminScript(t, config.Entry{Name: "client.state.max.bytes", Value: "64000"},
 		config.Entry{Name: "log.index.size.max.bytes", Value: "12"})
 	active, a, b := s.roles()

@@ -7,11 +7,13 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 )
 
 // A shutdown closes the metadata log. That fails a read in progress, but is no fault of the disk.
 // The node's first reads of new records verify them, and the third loads them.
 func TestANodeShutsDownDuringAReadOfMetadata(t *testing.T) {
+	suite.LongOnly(t)
 	for _, held := range []int{1, 2, 3} {
 		s := startReplicaSet(t, nil, nodeIDs(4, 5, 6))
 		n, reads := s.all[3], new(heldRead)

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/server"
 )
 
@@ -57,6 +58,7 @@ func TestSoleVoterOfAKafkaCluster(t *testing.T) {
 
 // A dynamic quorum ignores a leftover static voter list, which must not fork its metadata.
 func TestLeftoverVoterListDoesNotForkALiveQuorum(t *testing.T) {
+	suite.LongOnly(t)
 	m := newMembers(t)
 	m.addAsKafka(true, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.start(1, 2, 3)

@@ -66,6 +66,7 @@ func (s *replicaSet) expectReturn(n *server.Node, heal func()) {
 }
 
 func TestStalledDataDiskLosesOnlyItsRoles(t *testing.T) {
+	suite.LongOnly(t)
 	for _, leads := range []bool{true, false} {
 		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
 		n, leader := s.third, s.first
@@ -89,6 +90,7 @@ func TestStalledDataDiskLosesOnlyItsRoles(t *testing.T) {
 }
 
 func TestStalledOnlyDisk(t *testing.T) {
+	suite.LongOnly(t)
 	// stall each node in turn: the leader and both followers; one of the nodes is the active
 	// controller
 	for id := range 3 {
@@ -113,6 +115,7 @@ func TestStalledOnlyDisk(t *testing.T) {
 // While the link is cut, the observer asks the other voters for a new leader. That must not end its
 // repeated fetches, which tell the leader that it is alive.
 func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	leader, observer := s.controller(), s.third
 	observer.Disk().Stall()
@@ -131,6 +134,7 @@ func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
 }
 
 func TestStalledDedicatedControllerResigns(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	n := s.controller()
 	n.Disk().Stall()
@@ -141,6 +145,7 @@ func TestStalledDedicatedControllerResigns(t *testing.T) {
 }
 
 func TestLastInSyncReplicaKeepsLeadingWhenStalled(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.second.Stop, s.third.Stop, s.first.Disk().Stall)
 	s.world.RunFor(stallNoticed)
@@ -149,6 +154,7 @@ func TestLastInSyncReplicaKeepsLeadingWhenStalled(t *testing.T) {
 }
 
 func TestBlockedShardGetsItsBrokerFenced(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
 	s.first.StartWith(2)
 	s.steps(s.first.Kill, s.first.Start)
@@ -161,6 +167,7 @@ func TestBlockedShardGetsItsBrokerFenced(t *testing.T) {
 }
 
 func TestSlowDiskDoesNotFlap(t *testing.T) {
+	suite.LongOnly(t)
 	for delay, isr := range map[time.Duration]int{7 * time.Second: 3, 10 * time.Second: 2} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 		s.third.Disk().DelayWrites(delay)

@@ -15,6 +15,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/remote"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/replica"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -88,6 +89,7 @@ func (s *tieredSet) expectOffloaded(n *server.Node) {
 }
 
 func TestCompactedRecordsDoNotReturnFromAMirror(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "cleanup.policy=compact", "min.cleanable.dirty.ratio=0")
 	s.write("key", "key", "key", "key", "last")
 	s.world.RunFor(time.Minute)
@@ -102,6 +104,7 @@ func TestCompactedRecordsDoNotReturnFromAMirror(t *testing.T) {
 }
 
 func TestALostObjectIsStoredAgainBeforeOffloading(t *testing.T) {
+	suite.LongOnly(t)
 	for name, content := range map[string][]byte{"missing": nil, "truncated": {0}} {
 		t.Run(name, func(t *testing.T) {
 			s := newTieredSet(t)
@@ -117,6 +120,7 @@ func TestALostObjectIsStoredAgainBeforeOffloading(t *testing.T) {
 }
 
 func TestAFutureTimestampDoesNotKeepASegmentLocal(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.do(func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
@@ -130,6 +134,7 @@ func TestAFutureTimestampDoesNotKeepASegmentLocal(t *testing.T) {
 }
 
 func TestDisablingGivesAllReplicasOneLogStartOffset(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.assignTo(s.first)
 	s.write("remote")
@@ -149,6 +154,7 @@ func TestDisablingGivesAllReplicasOneLogStartOffset(t *testing.T) {
 // Two histories continue one backup of the cluster and its bucket. The second one's disks then meet
 // the first one's bucket.
 func TestRecordsOfAnotherHistoryAreNotServed(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.assignTo(s.first)
 	whileDown := func(step func()) {
@@ -191,6 +197,7 @@ func backUpBucket(b *simobjects.Bucket) func() {
 }
 
 func TestARestoredPartitionAlwaysWaitsForTheStore(t *testing.T) {
+	suite.LongOnly(t)
 	bucket := simobjects.New()
 	s := startReplicaSet(t, bucket, nodeIDs(4),
 		config.Entry{Name: config.RemoteStorageURL, Value: "s3://bucket"},

@@ -223,6 +223,7 @@ func TestANewReplicaCopiesAGap(t *testing.T) {
 }
 
 func TestAReplicaWithMoreRecordsIsPreferredToTheBucket(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t)
 	s.assignTo(s.first, s.second)
 	s.bucket.Begin(simobjects.Outage{Writes: true, Err: env.ErrThrottled})
@@ -234,6 +235,7 @@ func TestAReplicaWithMoreRecordsIsPreferredToTheBucket(t *testing.T) {
 }
 
 func TestAReplicaThatReturnsAtThePromptPreventsTheRecovery(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t)
 	s.assignTo(s.first)
 	s.steps(s.first.Stop)
@@ -253,6 +255,7 @@ func TestAReplicaThatReturnsAtThePromptPreventsTheRecovery(t *testing.T) {
 
 // The store is down, so only the replica's own files can show the log start offset.
 func TestTheLogStartOffsetSurvivesTheLossOfStateAndEpochs(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.assignTo(s.first)
 	s.writeKeys("abc")

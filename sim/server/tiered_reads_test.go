@@ -11,6 +11,7 @@ import (
 )
 
 func TestRemoteReadsOfOneRecordAreSmall(t *testing.T) {
+	suite.LongOnly(t)
 	a := newArchive(t, archiveShape{scale: 1, partitions: 1, partitionBytes: 10 << 20})
 	a.expectDownloads("offloading", 64<<10)
 	for _, offset := range []int64{0, 5000, 8100} {
@@ -35,6 +36,7 @@ func TestRemoteReadsKeepADerivedIndex(t *testing.T) {
 }
 
 func TestRemoteReadsWorkWithoutRanges(t *testing.T) {
+	suite.LongOnly(t)
 	a := newArchive(t, archiveShape{scale: 16, partitions: 3, partitionBytes: 10 << 20,
 		cacheBytes: 20 << 20})
 	a.withoutRanges = true
@@ -127,6 +129,7 @@ func TestRemoteReadsOutlastTheirDeadlinesWhileTheyProgress(t *testing.T) {
 }
 
 func TestRemoteReadsContinueAfterSlowReadersHaveLeft(t *testing.T) {
+	suite.LongOnly(t)
 	a := newArchive(t, archiveShape{scale: 16, partitions: 4, partitionBytes: 12 << 20})
 	a.blocksMax = 2
 	a.restart()
@@ -137,6 +140,7 @@ func TestRemoteReadsContinueAfterSlowReadersHaveLeft(t *testing.T) {
 }
 
 func TestRemoteReadsOfSmallPartitionsTakeQuickTurns(t *testing.T) {
+	suite.LongOnly(t)
 	a := newArchive(t, archiveShape{scale: 16, shards: 2, partitions: 40, partitionBytes: 128 << 10})
 	a.blocksMax = 2
 	a.restart()

@@ -123,6 +123,7 @@ func withSmallPages(w *env.World) {
 }
 
 func TestAFollowersRecordsArePreferredToAGap(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.assignTo(s.second)
 	s.configure("local.retention.ms=-2")
@@ -139,6 +140,7 @@ func TestAFollowersRecordsArePreferredToAGap(t *testing.T) {
 
 // A bad disk causes the same error as the lost object, although it may have the records.
 func TestAReplicaOnABadDiskPreventsADiscard(t *testing.T) {
+	suite.LongOnly(t)
 	for _, stalls := range []bool{true, false} {
 		s := newTieredSet(t, "local.retention.ms=1")
 		d := s.addDataDisk(s.second)
@@ -160,6 +162,7 @@ func TestAReplicaOnABadDiskPreventsADiscard(t *testing.T) {
 }
 
 func TestAnArchivedObjectIsNotDiscarded(t *testing.T) {
+	suite.LongOnly(t)
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.writeKeys("ab")
 	key := s.objectWith("key-a")

@@ -122,6 +122,7 @@ func lossyCrash(n *server.Node) func() {
 }
 
 func TestUncleanRestartWaitsForTheELR(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushBackground, "2")
 	crash := lossyCrash(s.first)
 	s.steps(s.commit, s.second.Stop, s.third.Stop, crash, s.first.Start)
@@ -151,6 +152,7 @@ func TestWholeClusterCrashElectsTheLongestLog(t *testing.T) {
 }
 
 func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushBackground, "1")
 	crash := lossyCrash(s.first)
 	s.steps(s.commit, s.second.Kill, s.third.Kill, crash, s.first.Start, s.third.Start)
@@ -162,6 +164,7 @@ func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
 }
 
 func TestOldDiskOfTheLastISRMemberIsDetected(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.first.Stop)
 	restore := s.backUpDisk(s.first)
@@ -174,6 +177,7 @@ func TestOldDiskOfTheLastISRMemberIsDetected(t *testing.T) {
 // With durable flushing, the last ISR member becomes the leader again as soon as it restarts, even
 // if a crash interrupted its previous registration.
 func TestDurableCrashKeepsEligibility(t *testing.T) {
+	suite.LongOnly(t)
 	const file = "odradek.broker-epoch"
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	n := s.first

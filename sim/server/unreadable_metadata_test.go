@@ -90,6 +90,7 @@ func TestANodeThatCannotReadNewMetadataStops(t *testing.T) {
 }
 
 func TestALeaderReplacesMetadataThatItCannotSend(t *testing.T) {
+	suite.LongOnly(t)
 	m, bad := newVoterAndObserver(t, 1)
 	for _, extension := range []string{".log", ".checkpoint"} {
 		m.shutDown(2)

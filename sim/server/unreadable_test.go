@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/dev/testkit/suite"
 	"odradek/sim/client"
 	"odradek/sim/simobjects"
 )
@@ -81,6 +82,7 @@ func (s *replicaSet) abortRecord() int64 {
 
 // There is no scrub and no other replica, so the upload itself has to rebuild the index.
 func TestAnUploadRebuildsAnUnreadableTransactionIndex(t *testing.T) {
+	suite.LongOnly(t)
 	s := &tieredSet{bucket: simobjects.New()}
 	s.replicaSet = startReplicaSet(t, s.bucket, nodeIDs(4),
 		config.Entry{Name: config.RemoteStorageURL, Value: "s3://bucket"},

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/dev/testkit/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -68,6 +69,7 @@ func (s *volumeScript) expectUsage(bytesMax int64) {
 }
 
 func TestJournalFitsASmallVolume(t *testing.T) {
+	suite.LongOnly(t)
 	const volumeBytes, recordBytes = 256 << 20, 200 << 10
 	s := newVolumeScript(t, 1, volumeBytes, nil)
 	s.produce(1_000_000)
@@ -134,6 +136,7 @@ func TestUnknownOrHugeVolumeIsNotFull(t *testing.T) {
 }
 
 func TestRemoteCacheWorksOnAVolumeOfUnknownSize(t *testing.T) {
+	suite.LongOnly(t)
 	a := newArchive(t, archiveShape{scale: 16, partitions: 8, partitionBytes: 12 << 20})
 	a.sizeless = true
 	a.restart()

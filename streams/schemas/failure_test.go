@@ -47,6 +47,7 @@ func shop(r *schemas.Registry) *streams.Topology {
 }
 
 func TestOutagesUnderFaults(t *testing.T) {
+	suite.LongOnly(t)
 	const count = 60
 	r := schemas.InMemory()
 	keys, orders := stringKeys(r, 1, false), schemas.Avro[Order](r, "orders", orderSchema)
@@ -55,7 +56,7 @@ func TestOutagesUnderFaults(t *testing.T) {
 	suite.Must(orders.Register(background))
 	simulation := streamstest.Simulation{
 		Topology: func() *streams.Topology { return shop(r.WithOutages(2)) },
-		OnError:  impatient, Seeds: suite.Size(2, 8),
+		OnError:  impatient, Seeds: 8,
 		Input: func(run *streamstest.Run) {
 			for i := range count {
 				item := fmt.Sprint("item", run.Rand.IntN(5))

@@ -73,7 +73,7 @@ func TestMatchesJava(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		t.Run(name, func(t *testing.T) {
 			runs := readTranscript(t, filepath.Join(*corpus, name+".txt"))
-			for _, schedule := range schedules {
+			for _, schedule := range suite.Sample(schedules, 1) {
 				for _, steps := range suite.Sample(runs, 1) {
 					compare(t, name, schedule, steps, replay(t, all[name], steps, schedule))
 				}

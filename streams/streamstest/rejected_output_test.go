@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -12,7 +13,7 @@ import (
 func TestSimulateDeadLettersRejectedOutput(t *testing.T) {
 	const records, tooLarge = 60, 1_100_000
 	reports := streamstest.Simulate(t, streamstest.Simulation{
-		Seeds:   3,
+		Seeds:   suite.Size(1, 3),
 		OnError: streams.ErrorPolicy{DeadLetterTopic: "dead", RejectedOutput: true},
 		Topology: func() *streams.Topology {
 			topology := streams.NewTopology("pad")

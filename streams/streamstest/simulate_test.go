@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -93,6 +94,7 @@ func TestSimulateCatchesStateInAClosure(t *testing.T) {
 var clicksSeen int64
 
 func TestSimulateCatchesStateInAPackageVariable(t *testing.T) {
+	suite.LongOnly(t)
 	expectPrinted(t, simulateClicks(func(clicks clickStream) countStream {
 		return streams.MapValues(clicks, func(string) int64 {
 			clicksSeen++
@@ -102,6 +104,7 @@ func TestSimulateCatchesStateInAPackageVariable(t *testing.T) {
 }
 
 func TestSimulateCatchesAVariableThatOnlyReachesAStore(t *testing.T) {
+	suite.LongOnly(t)
 	expectPrinted(t, simulateClicks(func(clicks clickStream) countStream {
 		calls := 0
 		clicks.GroupByKey().Reduce("calls", func(_, _ string) string {
@@ -123,6 +126,7 @@ func TestSimulateReportsHandlerAndCheckFailures(t *testing.T) {
 }
 
 func TestSimulateReplaysASeedWithItsLogs(t *testing.T) {
+	suite.LongOnly(t)
 	s := simulateClicks(countInStore)
 	s.Seeds = 2
 	all := streamstest.Simulate(t, s)
@@ -135,6 +139,7 @@ func TestSimulateReplaysASeedWithItsLogs(t *testing.T) {
 }
 
 func TestSimulateEndsDespitePeriodicTimers(t *testing.T) {
+	suite.LongOnly(t)
 	type context = *streams.Context[string, string, string]
 	beat := func(c context, key string) error {
 		c.Emit(key, "beat")
@@ -159,6 +164,7 @@ func TestSimulateEndsDespitePeriodicTimers(t *testing.T) {
 }
 
 func TestSimulateFailsIfMostRecordsOfAStepAreLate(t *testing.T) {
+	suite.LongOnly(t)
 	// Each second click is filtered out. Of the others, the first lateFrom are in time order.
 	simulation := func(lateFrom int64) streamstest.Simulation {
 		s := simulateClicks(func(clicks clickStream) countStream {

@@ -50,6 +50,7 @@ func TestSimulateReportsAnIncompatibleUpgrade(t *testing.T) {
 }
 
 func TestSimulateCatchesStateInAClosureOfTheUpgrade(t *testing.T) {
+	suite.LongOnly(t)
 	numbering := func(step int64) func(*streams.Topology) {
 		return func(t *streams.Topology) {
 			var n int64
@@ -64,7 +65,7 @@ func TestSimulateCatchesStateInAClosureOfTheUpgrade(t *testing.T) {
 
 func TestSimulateCountsCommittedRecordsOnce(t *testing.T) {
 	s := streamstest.Simulation{
-		Seeds: 2, Partitions: map[string]int32{"clicks": 1},
+		Seeds: suite.Size(1, 2), Partitions: map[string]int32{"clicks": 1},
 		Topology: func() *streams.Topology { return shop(countingPer(time.Second)) },
 		Input: func(run *streamstest.Run) {
 			for i := range int64(100) {
@@ -84,6 +85,7 @@ func TestSimulateCountsCommittedRecordsOnce(t *testing.T) {
 }
 
 func TestSimulateCountsExpiredWritesAndFailures(t *testing.T) {
+	suite.LongOnly(t)
 	summing := func(t *streams.Topology) {
 		streams.TryMapValues(clicksOf(t), strconv.Atoi).WithCodecs(streams.String, streams.JSON[int]()).
 			GroupByKey().Count("n", streams.TTL(time.Second))
@@ -115,6 +117,7 @@ func TestSimulateCountsExpiredWritesAndFailures(t *testing.T) {
 }
 
 func TestSimulateReadsTheTopicsOfAPattern(t *testing.T) {
+	suite.LongOnly(t)
 	s := streamstest.Simulation{
 		Seeds: 2, Partitions: map[string]int32{"test-0": 4},
 		Topology: func() *streams.Topology {

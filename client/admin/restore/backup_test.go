@@ -118,6 +118,7 @@ func (s *site) describe() string {
 }
 
 func TestWholeCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store := lostSecuredCluster(t)
 	for name, test := range map[string]func(*testing.T, string){"existing": testExistingMetadata,

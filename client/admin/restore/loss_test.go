@@ -31,6 +31,7 @@ func (s *site) remove(pattern string) {
 }
 
 func TestLostTopicObjectOfTheOffsets(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir())
 	old.createTiered("events", 1)
@@ -60,6 +61,7 @@ func TestLostTopicObjectOfTheOffsets(t *testing.T) {
 }
 
 func TestLostPartitionDirectory(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, id := lostCluster(t)
 	directory := remote.PartitionPrefix(kafka.TopicPartition{Topic: id})
@@ -81,6 +83,7 @@ func TestLostPartitionDirectory(t *testing.T) {
 }
 
 func TestLostBackupOfTheLatestGeneration(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	second := start(t, store)
@@ -106,6 +109,7 @@ func TestLostBackupOfTheLatestGeneration(t *testing.T) {
 }
 
 func TestAdviceForADisabledTopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir())
 	old.createTiered("other", 1)
@@ -146,6 +150,7 @@ func (s *site) awaitBackup(generation int64, topics int) {
 }
 
 func TestLostTopicDirectory(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir())
 	for _, name := range []string{"a", "b", "purged"} {
@@ -178,6 +183,7 @@ func TestLostTopicDirectory(t *testing.T) {
 }
 
 func TestLostDirectoryOfTheOffsets(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	second := start(t, store)
@@ -196,6 +202,7 @@ func TestLostDirectoryOfTheOffsets(t *testing.T) {
 }
 
 func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	second := start(t, store)
@@ -222,6 +229,7 @@ func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
 }
 
 func TestLostPageOrInnerSegment(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir())
 	old.createTiered("events", 1)
@@ -301,6 +309,7 @@ func (a archive) GetRange(t *task.Task, q env.RangeRequest) (env.ObjectRange, er
 }
 
 func TestArchivedSegment(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	s := start(t, store)

@@ -39,6 +39,7 @@ func (s *site) resend(b []byte) {
 }
 
 func TestSurvivingProducerMeetsOneOfTheEmptyCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := startWithDefaultStore(t)
 	old.createTiered("events", 1)
@@ -94,6 +95,7 @@ func startBeforeStore(t *testing.T) *site {
 }
 
 func TestRestoredRecordsHaveTheIDOfANewProducer(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := startBeforeStore(t)
 	old.createTiered("events", 1)

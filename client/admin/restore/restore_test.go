@@ -231,6 +231,7 @@ func TestSurvivorIsFenced(t *testing.T) {
 }
 
 func TestRestoreOfARestoredCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	// This cluster is lost before it has uploaded any commit.

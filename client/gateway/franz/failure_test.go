@@ -62,6 +62,7 @@ func wantError(t *testing.T, what string, err, want error) {
 
 // The transaction exceeds the send buffer, so chunks are reused while batches are being retried.
 func TestLeaderKilledDuringTransaction(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("events", 1))
 	g := open(t.Context(), t, cluster.Addrs(), kgo.ProducerBatchCompression(kgo.Lz4Compression()))
@@ -115,6 +116,7 @@ func TestOutage(t *testing.T) {
 }
 
 func TestDeletedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("events", 1))
 	g := open(t.Context(), t, cluster.Addrs(), kgo.MetadataMinAge(10*time.Millisecond),

@@ -13,6 +13,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/dev/testkit/suite"
 )
 
 // batchBytesMax is Kafka's default max.message.bytes.
@@ -38,6 +39,7 @@ func (w *world) bounded(t *testing.T, step func() (d coordinator.Decision, more 
 // After a restart all sessions expire together. Removing all members in one step would exceed the
 // batch limit, so none would ever be removed.
 func TestAllMembersExpire(t *testing.T) {
+	suite.LongOnly(t)
 	for _, c := range []struct {
 		name            string
 		group, member   string
@@ -76,6 +78,7 @@ func TestAllMembersExpire(t *testing.T) {
 
 // Groups with the longest possible IDs are deleted in steps that fit in a batch.
 func TestTombstonesOfLongNames(t *testing.T) {
+	suite.LongOnly(t)
 	w := newWorld()
 	w.topics.create("t", 1)
 	fill := func() {

@@ -21,7 +21,7 @@ import (
 //
 //soak:random
 func TestMigrationsAssignEveryPartition(t *testing.T) {
-	suite.QuickChecks(t, 20)
+	suite.QuickChecks(t, 8)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &migration{randomRun: newRandomRun(t)}
 		m.settings.Classic.GroupMaxSize = 100

@@ -15,7 +15,7 @@ import (
 // Each case of rapid compares several histories, so that the quick suite has thousands.
 func TestSmallHistoriesAgreeWithBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		for range suite.Size(30, 100) {
+		for range suite.Size(3, 100) {
 			compareWithBruteForce(t)
 		}
 	})

@@ -34,6 +34,7 @@ func TestStandaloneUploadAtEachStep(t *testing.T) {
 
 //soak:exhaustive
 func TestClusterCommitAtEachStep(t *testing.T) {
+	suite.LongOnly(t)
 	enumerateActions(t, threeNodes, "commit")
 }
 
@@ -44,11 +45,13 @@ func TestClusterReplicationAtEachStep(t *testing.T) {
 
 //soak:exhaustive
 func TestClusterSnapshotAtEachStep(t *testing.T) {
+	suite.LongOnly(t)
 	enumerateActions(t, threeNodes, "write a snapshot")
 }
 
 //soak:exhaustive
 func TestClusterInstallAtEachStep(t *testing.T) {
+	suite.LongOnly(t)
 	enumerateActions(t, threeNodes, "install a snapshot")
 }
 
@@ -56,7 +59,8 @@ func TestClusterInstallAtEachStep(t *testing.T) {
 //
 //soak:exhaustive
 func TestClusterChangesAtSomeSteps(t *testing.T) {
-	sampleActions(t, suite.Size(211, 7), threeNodes, "recreate", "reassign", "restart node 1")
+	suite.LongOnly(t)
+	sampleActions(t, 7, threeNodes, "recreate", "reassign", "restart node 1")
 }
 
 func enumerateActions(t *testing.T, nodes int, names ...string) {

@@ -22,6 +22,7 @@ import (
 )
 
 func TestAncestry(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"unfinished restore":       unfinishedRestore,
 		"output restored by name":  outputRestoredByName,

@@ -20,6 +20,7 @@ import (
 )
 
 func TestErrors(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"missing broker and topic": waitsForBrokerAndTopic,
 		"partition counts":         mismatchedPartitions,

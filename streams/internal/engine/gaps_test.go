@@ -197,6 +197,7 @@ func copyTable(topic string) *streams.Topology {
 
 // With a retention of 0, every downtime and every first load outlasts the retention.
 func TestTableMissesTombstone(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := newFixture(t, nodetest.Setting("log.cleaner.backoff.ms", "20"))
 	f.cluster.CreateTopic("in", 1, "cleanup.policy=compact", "delete.retention.ms=0",
@@ -257,6 +258,7 @@ func (f *fixture) positionIn(topic string) kadm.Offset {
 
 // Otherwise a short downtime after a quiet day would count as a long one.
 func TestIdleTableStaysUpToDate(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := newFixture(t)
 	f.cluster.CreateTopic("in", 1, "cleanup.policy=compact")

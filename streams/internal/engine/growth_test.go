@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )
 
 func TestEveryCommitChecksThePartitionCounts(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"failed request": commitWithoutMetadata,
 		"stop":           func(f *fixture) { lastCommit(f, 0, 1) },

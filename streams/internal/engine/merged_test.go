@@ -17,9 +17,15 @@ import (
 	"odradek/streams"
 )
 
-func TestMergedInputsThroughAMergeTopic(t *testing.T) { merger(countingMerged).test(t) }
+func TestMergedInputsThroughAMergeTopic(t *testing.T) {
+	suite.LongOnly(t)
+	merger(countingMerged).test(t)
+}
 
-func TestMergedInputsThroughRelays(t *testing.T) { merger(summingMerged).test(t) }
+func TestMergedInputsThroughRelays(t *testing.T) {
+	suite.LongOnly(t)
+	merger(summingMerged).test(t)
+}
 
 func (merging merger) test(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){

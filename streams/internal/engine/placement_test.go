@@ -4,14 +4,17 @@ import (
 	"testing"
 
 	"odradek/client/gateway"
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 
 func TestPlacementEvidenceEndsWithItsTopic(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){"recreated stream": recreatedStream})
 }
 
 func TestJoinOfOneKeyOnTwoInstances(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := newFixture(t)
 	f.cluster.CreateTopic("table", 2)

@@ -23,6 +23,7 @@ import (
 )
 
 func TestRebalances(t *testing.T) {
+	suite.LongOnly(t)
 	atLeastOnce := streams.Config{AtLeastOnce: true}
 	scenarios(t, map[string]func(*fixture){
 		"a slow member":                  func(f *fixture) { slowMember(f, streams.Config{}) },

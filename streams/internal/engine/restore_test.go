@@ -151,6 +151,7 @@ func inputReplacedWhileRead(f *fixture) {
 
 // With a retention of 0, every restore outlasts the retention.
 func TestGlobalTableMissesTombstone(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := newFixture(t, nodetest.Setting("log.cleaner.backoff.ms", "20"))
 	f.cluster.CreateTopic("tokens", 1, "cleanup.policy=compact", "delete.retention.ms=0",

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )
@@ -64,6 +65,7 @@ func timersAfterDowntime(hops int) func(*fixture) {
 }
 
 func TestTimersWaitForBacklog(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"input": timersAfterDowntime(0), "upstream": timersAfterDowntime(2),
 	})

@@ -55,6 +55,7 @@ func timersBehindAnOpenTransaction(f *fixture) {
 }
 
 func TestTimersAndOpenTransactions(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"of the group": timersInABusyGroup, "of a producer": timersBehindAnOpenTransaction,
 	})

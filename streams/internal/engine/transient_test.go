@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 
 func TestRepeatedSteps(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"outage":                   func(f *fixture) { outage(f, false) },
 		"outage after Coalesce":    func(f *fixture) { outage(f, true) },

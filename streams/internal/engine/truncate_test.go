@@ -11,6 +11,7 @@ import (
 )
 
 func TestTruncatedInput(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"table":        truncatedTable,
 		"global table": truncatedGlobalTable,

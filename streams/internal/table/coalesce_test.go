@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -76,6 +77,7 @@ func TestJoinSeesCoalescedDeletionOnlyOnceEmitted(t *testing.T) {
 }
 
 func TestCoalescePassesKeysBeyondItsLimit(t *testing.T) {
+	suite.LongOnly(t)
 	topology := streams.NewTopology("app")
 	s := start(t, topology, textStream(topology, "in").ToTable("rows").Coalesce().ToStream(),
 		streamstest.DriverConfig{ManualCommit: true})

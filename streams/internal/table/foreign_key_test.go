@@ -79,6 +79,7 @@ func unmarkResponses(n *network) {
 }
 
 func TestForeignKeyJoinConvergesAcrossEncodings(t *testing.T) {
+	suite.QuickChecks(t, 30)
 	const partitions = 3
 	rapid.Check(t, func(t *rapid.T) {
 		view := rapid.SampledFrom([]string{"store", "filter", "map", "lossy", "join"}).Draw(t, "view")

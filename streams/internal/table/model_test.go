@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"odradek/dev/testkit/suite"
 	_ "odradek/dev/testkit/suite/fixedseed"
 	"odradek/streams"
 	"odradek/streams/streamstest"
@@ -181,6 +182,7 @@ func (g *generator) write(s *script) {
 }
 
 func TestComposedTablesEqualTheirModel(t *testing.T) {
+	suite.QuickChecks(t, 30)
 	rapid.Check(t, func(t *rapid.T) {
 		g := &generator{t, streams.NewTopology("app"), map[string]rows{}, map[string]int32{}, 0}
 		g.expectModel(g.query(rapid.IntRange(1, 3).Draw(t, "depth"), 3))
@@ -218,6 +220,7 @@ func (g *generator) expectModel(q query) {
 }
 
 func TestEnrichedAggregateEqualsItsModel(t *testing.T) {
+	suite.QuickChecks(t, 30)
 	rapid.Check(t, func(t *rapid.T) {
 		topology := streams.NewTopology("app")
 		local := streams.FromTable(topology, "local", "local", streams.String, streams.String)

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -18,6 +19,7 @@ func filtered(in query) query {
 }
 
 func TestJoinOfATableWithItselfEqualsItsModel(t *testing.T) {
+	suite.QuickChecks(t, 30)
 	rapid.Check(t, func(t *rapid.T) {
 		g := &generator{t, streams.NewTopology("app"), map[string]rows{}, map[string]int32{}, 0}
 		in := g.query(0, 1)

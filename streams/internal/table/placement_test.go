@@ -212,6 +212,7 @@ func TestDifferentPartitionersAreFoundInEveryJoinUntilRepartitioned(t *testing.T
 }
 
 func TestFewKeysNeverMissTheirPartnersSilently(t *testing.T) {
+	suite.LongOnly(t)
 	for _, kind := range joinKinds() {
 		for _, count := range []int32{3, 12} {
 			producers := map[string]producer{

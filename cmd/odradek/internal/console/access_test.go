@@ -19,6 +19,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console/access"
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 
@@ -167,6 +168,7 @@ func TestAccessTracksListenerAndPasswordChanges(t *testing.T) {
 }
 
 func TestAccessSurvivesASilentSeed(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	broker := startWithPassword(t, "secret")
 	var silent atomic.Bool

@@ -76,6 +76,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 }
 
 func TestAuditNamesTheChange(t *testing.T) {
+	suite.LongOnly(t)
 	c := startPopulated(t, Config{})
 	const applied, rejected = "outcome=applied", "outcome=refused"
 	c.logs("/new/topic", "name=a&partitions=2&settings=retention.ms=1h", applied, "object=a",
@@ -195,6 +196,7 @@ func TestAuditLinesAreBounded(t *testing.T) {
 }
 
 func TestOnlyAnonymousRejectionsAreRateLimited(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	open := startConsole(t, Config{}, nodetest.Start(t).Addr(1))
 	secured := startConsole(t, Config{}, startWithPassword(t, "p"))

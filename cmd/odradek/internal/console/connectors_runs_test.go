@@ -13,6 +13,7 @@ import (
 )
 
 func TestOnlyARunThatReportsIsRunning(t *testing.T) {
+	suite.LongOnly(t)
 	cluster := nodetest.Start(t, nodetest.Topic("g-configs", 1), nodetest.Topic("g-status", 1),
 		nodetest.Topic("g-offsets-a", 1))
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...)))

@@ -14,6 +14,7 @@ import (
 )
 
 func TestLagOrderCoversAllPages(t *testing.T) {
+	suite.LongOnly(t)
 	f := newGroupsFixture(t)
 	producer := f.newClient(kgo.TransactionalID("writer"))
 	suite.NoError(f.t, producer.BeginTransaction())

@@ -152,6 +152,7 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 }
 
 func TestEveryPageStaysUnderTheSubPath(t *testing.T) {
+	suite.LongOnly(t)
 	const base, text = "/ops/kafka", `<a href="/topics">`
 	c := startPopulated(t, Config{PublicURL: web.PublicURL{Base: base},
 		Simulator: SimulatorOptions{Executable: childScript,

@@ -27,6 +27,7 @@ type schemaTopic struct {
 }
 
 func TestRecordsWithSchemas(t *testing.T) {
+	suite.LongOnly(t)
 	cluster := nodetest.Start(t)
 	for name, test := range map[string]func(schemaTopic){
 		"decode": schemaTopic.decode, "undecodable": schemaTopic.undecodable,

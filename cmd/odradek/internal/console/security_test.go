@@ -12,6 +12,7 @@ import (
 	"odradek/client/admin"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/metadata/config"
+	"odradek/dev/testkit/suite"
 	"odradek/node/nodetest"
 )
 
@@ -112,6 +113,7 @@ func TestQuotaPages(t *testing.T) {
 }
 
 func TestQuotaChangeReachesEveryBroker(t *testing.T) {
+	suite.LongOnly(t)
 	v := visit(t, nodetest.StartCluster(t).Addrs())
 	for i := range 3 {
 		done := v.post("/new/quota", "user", fmt.Sprint(i), "producer_byte_rate", "1MB")

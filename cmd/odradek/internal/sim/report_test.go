@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"odradek/cmd/internal/cli"
+	"odradek/dev/testkit/suite"
 )
 
 func TestReport(t *testing.T) {
+	suite.LongOnly(t)
 	finding := filepath.Join(t.TempDir(), "finding.json")
 	err := os.WriteFile(finding, []byte(`{"format": 1, "seed": 42, "nodes": 1, "workload": "mixed",
 		"branches": [{"at": 1000000000, "seed": 1}]}`), 0o666)
@@ -34,6 +36,7 @@ func TestReport(t *testing.T) {
 }
 
 func TestUnwritableOutputIsAnError(t *testing.T) {
+	suite.LongOnly(t)
 	reader, closed := io.Pipe()
 	reader.Close()
 	for _, args := range []string{"--seed 42", "--seeds 1-1000000000 --nodes 1 --json --jobs 1"} {

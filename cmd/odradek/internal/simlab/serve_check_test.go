@@ -9,6 +9,7 @@ import (
 )
 
 func TestUserCheck(t *testing.T) {
+	suite.LongOnly(t)
 	t.Chdir(t.TempDir())
 	suite.NoError(t, os.WriteFile("lines", []byte("a:1\na:2\nb:3\n"), 0o600))
 	const flags = "--nodes 1 --faults none --instances 1 --input in --output out --time 200ms " +

@@ -77,6 +77,7 @@ func TestJUnitNamesTheRuleAndTheParty(t *testing.T) {
 }
 
 func TestJUnitQuotesAnyOutput(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	path := junitPath(t)
 	script := shell(`printf '\033[31m\001\377\357\277\277 </error>]]>&\n'; exit 9`)

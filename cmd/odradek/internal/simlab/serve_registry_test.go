@@ -61,6 +61,7 @@ func TestSchemaUsageErrors(t *testing.T) {
 
 // The application copies the encoded records, whose JSON differs from that in the file.
 func TestMatchIsDecoded(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	records := filepath.Join(t.TempDir(), "records")
 	suite.NoError(t, os.WriteFile(records, []byte(`{"amount": 1, "key": "k", "id": "a"}`), 0o600))
@@ -72,6 +73,7 @@ func TestMatchIsDecoded(t *testing.T) {
 }
 
 func TestHintForInputWithoutSchema(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	v := startServe(t, checked+"--registry -- false")
 	v.expect(exitInconclusive, "--schema in-value=FILE")

@@ -67,6 +67,7 @@ func TestDirectorySurvivesARestart(t *testing.T) {
 }
 
 func TestNoPassWithoutEvidence(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	startServe(t, plain+"-- true").expect(3, "has not connected", "$ODRADEK_BOOTSTRAP")
 	startServe(t, "--nodes 1 --faults app", shell("$0 ping")...).expect(3, "no fault took effect")

@@ -13,6 +13,7 @@ var timed = strings.NewReplacer(
 	"1|2|", "10:00:01|10:00:02|", "expect 1 2", "expect 10:00:01 10:00:02").Replace
 
 func TestBackupsAreNotRead(t *testing.T) {
+	suite.LongOnly(t)
 	backups := map[string]string{
 		"bak":        "cp a.log a.log.bak",
 		"number":     "cp a.log a.log.2",
@@ -39,9 +40,9 @@ func TestBackupsAreNotRead(t *testing.T) {
 		"mv a.log a.log.1; add a.log 6|; expect 6; wait; wait; wait; expect; stop"
 	for b, backup := range backups {
 		for r, rotate := range rotations {
-			for _, task := range []string{"down", "running", "stopped"}[:suite.Size(1, 3)] {
+			for _, task := range []string{"down", "running", "stopped"} {
 				script := strings.NewReplacer("BACKUP", backup, "ROTATE", rotate).Replace(tasks[task])
-				for _, pattern := range []string{"a*", "a.log"}[:suite.Size(1, 2)] {
+				for _, pattern := range []string{"a*", "a.log"} {
 					runScript(t, b+","+r+","+task, pattern,
 						timed("add a.log 1|2|3|; expect 1 2 3;"+script+expire), false)
 				}
@@ -51,6 +52,7 @@ func TestBackupsAreNotRead(t *testing.T) {
 }
 
 func TestBackupsAndEqualGenerations(t *testing.T) {
+	suite.LongOnly(t)
 	for name, script := range map[string]string{
 		"copy of a generation":    "mv a a.1; add a 3|; expect 3; cp a.1 a.bak; expect",
 		"copy after a rotation":   "mv a a.1; add a 3|; cp a.1 a.bak; cp a.1 a.old; expect 3",

@@ -242,7 +242,7 @@ func checkScheme(t *rapid.T, scheme string) {
 }
 
 func TestEveryRecordArrivesOnceAndInOrder(t *testing.T) {
-	suite.QuickChecks(t, 3)
+	suite.QuickChecks(t, 1)
 	for _, scheme := range slices.Sorted(maps.Keys(schemes)) {
 		t.Run(scheme, func(t *testing.T) {
 			t.Chdir(t.TempDir())

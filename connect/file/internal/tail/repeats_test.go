@@ -32,6 +32,7 @@ func TestCopiesWithABackupsName(t *testing.T) {
 }
 
 func TestCopyIsFoundAmongManyEqualLogs(t *testing.T) {
+	suite.LongOnly(t)
 	const logs = 4 * maxOriginals
 	var script string
 	for i := range logs {

@@ -261,7 +261,7 @@ func (g *generator) value(s *data.Schema) any {
 }
 
 func TestRoundTrip(t *testing.T) {
-	suite.QuickChecks(t, 10)
+	suite.QuickChecks(t, 3)
 	f := newFixture(t)
 	for _, kind := range kinds {
 		source, sink := f.open(kind, convert.Role{}, ""), f.open(kind, convert.Role{Sink: true}, "")

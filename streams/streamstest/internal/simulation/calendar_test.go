@@ -72,6 +72,7 @@ func TestCalendarWindowsAndLateRecords(t *testing.T) {
 }
 
 func TestLateRecordsAreAddedByRollingRestart(t *testing.T) {
+	suite.LongOnly(t)
 	version := func(withLate bool) func() *streams.Topology {
 		return func() *streams.Topology {
 			t := streams.NewTopology("late")
@@ -86,7 +87,7 @@ func TestLateRecordsAreAddedByRollingRestart(t *testing.T) {
 		}
 	}
 	streamstest.Simulate(t, streamstest.Simulation{
-		Topology: version(false), Upgrade: version(true), Seeds: suite.Size(1, 10),
+		Topology: version(false), Upgrade: version(true), Seeds: 10,
 		Input: func(run *streamstest.Run) { numbers(run, []string{"a"}) },
 	})
 }

@@ -39,6 +39,7 @@ var manifestLog = gateway.TopicPartition{Topic: manifest.LogTopic("wordcount")}
 
 // The members of a new application all try to append its first revision.
 func TestManyMembersDeployAtOnce(t *testing.T) {
+	suite.LongOnly(t)
 	const members, recordsMax = 40, 600
 	bed := testbed.New(testbed.Config{Brokers: 1})
 	bed.CreateTopics([]gateway.TopicSpec{

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"testing"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -68,6 +69,7 @@ func checkSelected(run *streamstest.Run) error {
 }
 
 func TestSelectedDeletesAndRelays(t *testing.T) {
+	suite.LongOnly(t)
 	leading := func(filters int) part { return func(t *streams.Topology) { selecting(t, filters) } }
 	for _, filters := range [][2]int{{2, 0}, {1, 2}} {
 		f := newFamily("app", leading(filters[0]), "a", "b", "c")

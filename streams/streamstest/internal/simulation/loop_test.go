@@ -3,12 +3,14 @@ package simulation_test
 import (
 	"testing"
 
+	"odradek/dev/testkit/suite"
 	"odradek/streams"
 )
 
 // TestLoopCampaign is TestOrderCampaign for topologies that the planner splits, and for the same
 // shapes where it cannot.
 func TestLoopCampaign(t *testing.T) {
+	suite.LongOnly(t)
 	ab := []string{"a", "b"}
 	runOrderCampaign(t, []orderCase{
 		{"payer-and-payee", ab, func(t *streams.Topology) stream {

@@ -39,7 +39,7 @@ func TestOrderCampaign(t *testing.T) {
 func runOrderCampaign(
 	t *testing.T, all []orderCase, produce func(orderCase, *streamstest.Run) []event,
 ) {
-	first, last := 1, suite.Size(2, 3*len(all))
+	first, last := 1, suite.Size(1, 3*len(all))
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {
 		last = first
 	}

@@ -85,7 +85,8 @@ func twoTablesModel(events []event) (out []int64) {
 // TestPunctuatorCampaign checks that timers of all kinds flush each value exactly once. Odd seeds
 // add punctuators in an upgrade.
 func TestPunctuatorCampaign(t *testing.T) {
-	first, last := 1, suite.Size(1, 6)
+	suite.LongOnly(t)
+	first, last := 1, 6
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {
 		last = first
 	}

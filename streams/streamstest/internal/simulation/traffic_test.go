@@ -81,6 +81,7 @@ func produceSteadily(g gateway.Gateway, partitions int32) error {
 }
 
 func TestRequestsOfSparseInput(t *testing.T) {
+	suite.LongOnly(t)
 	const seconds = 10
 	for _, partitions := range []int32{1, 3} {
 		r := startTrickle(t, partitions)
@@ -111,6 +112,7 @@ func TestRequestsOfSparseInput(t *testing.T) {
 // The engine must address no broker that it does not depend on. Package franz tests the requests
 // that may go to any broker.
 func TestUnrelatedBrokerDoesNotStallTheEngine(t *testing.T) {
+	suite.LongOnly(t)
 	const pauseMax = 300 * time.Millisecond // a request to a silent broker would add 250 ms or more
 	for _, partitions := range []int32{1, 3} {
 		r := startTrickle(t, partitions)

@@ -23,6 +23,7 @@ func versioned(options ...streams.StoreOption) part {
 }
 
 func TestVersionedTables(t *testing.T) {
+	suite.LongOnly(t)
 	short, long := versioned(streams.Versioned(200*ms)), versioned(streams.Versioned(600*ms))
 	for _, test := range []struct {
 		name     string
@@ -35,7 +36,7 @@ func TestVersionedTables(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			streamstest.Simulate(t, streamstest.Simulation{
-				Topology: test.from, Upgrade: test.to, Seeds: suite.Size(1, 5), AllowLate: true,
+				Topology: test.from, Upgrade: test.to, Seeds: 5, AllowLate: true,
 				Input: func(run *streamstest.Run) { numbers(run, []string{"a", "b"}) },
 			})
 		})
