@@ -1,4 +1,4 @@
-package graph_test
+package streams_test
 
 import (
 	"slices"
