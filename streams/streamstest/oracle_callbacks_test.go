@@ -6,28 +6,30 @@ import "cmp"
 
 func orZero(s *string) string { return *cmp.Or(s, new("")) }
 
-func sum(s string) (total int) {
+func sumOfRunes(s string) (total int) {
 	for _, c := range s {
 		total += int(c)
 	}
 	return total
 }
 
-func keep(_, value string) bool { return sum(value)%3 != 1 }
+func keep(_, value string) bool { return sumOfRunes(value)%3 != 1 }
 
-func expand(value string) []string { return []string{value + "1", value + "2"}[:(sum(value)+1)%3] }
+func expand(value string) []string {
+	return []string{value + "1", value + "2"}[:(sumOfRunes(value)+1)%3]
+}
 
-func keyOf(_, value string) string { return []string{"a", "b", "ab"}[sum(value)%3] }
+func keyOf(_, value string) string { return []string{"a", "b", "ab"}[sumOfRunes(value)%3] }
 
 func keyOrNull(key, value string) *string {
-	if sum(value)%5 == 1 {
+	if sumOfRunes(value)%5 == 1 {
 		return nil
 	}
 	return new(keyOf(key, value))
 }
 
 func orNull(value string) *string {
-	if sum(value)%4 == 1 {
+	if sumOfRunes(value)%4 == 1 {
 		return nil
 	}
 	return &value

@@ -96,7 +96,7 @@ func withJavaLosses(topology string, records []record) []record {
 // deletesStaleResult reports whether a mismatch is the known difference "stale-foreign-result":
 // Java emits nothing for the last step, which changes a left row, and Go deletes a result that Java
 // still has for that row. Java also keeps the result of a self-join whose row is deleted.
-func deletesStaleResult(topology string, steps run, got []string) bool {
+func deletesStaleResult(topology string, steps recordedRun, got []string) bool {
 	last := steps[len(steps)-1]
 	key := formatToken(last.input.Key, last.input.NullKey)
 	mayDiffer := (topology == "foreign-inner-stale" && last.topic == "l") ||
@@ -125,7 +125,7 @@ func closesByNullValue(topology string, s step, got []string) bool {
 // awaitsPartner reports whether the last step shows a known difference of left and outer joins. If
 // a record arrives after the end of its window, Java emits it as unmatched at once, whereas Go
 // waits for the grace. From then on, the two emit unmatched records at different steps.
-func awaitsPartner(topology string, steps run, got []string) bool {
+func awaitsPartner(topology string, steps recordedRun, got []string) bool {
 	last := steps[len(steps)-1]
 	isOuter := strings.HasPrefix(topology, "join-left") || strings.HasPrefix(topology, "join-outer")
 	isLater := func(s step) bool { return s.input.Time.After(last.input.Time) }

@@ -82,7 +82,9 @@ func TestMatchesJava(t *testing.T) {
 	}
 }
 
-func compare(t *testing.T, topology string, between schedule, steps run, outputs [][]record) {
+func compare(
+	t *testing.T, topology string, between schedule, steps recordedRun, outputs [][]record,
+) {
 	onlyMatches := false
 	for i, s := range steps {
 		got := formatRecords(withJavaLosses(topology, outputs[i]))
@@ -118,7 +120,9 @@ func TestEveryTranscriptHasATopology(t *testing.T) {
 }
 
 // replay returns the output of each step.
-func replay(t *testing.T, build func(sources) *stream, steps run, between schedule) [][]record {
+func replay(
+	t *testing.T, build func(sources) *stream, steps recordedRun, between schedule,
+) [][]record {
 	topology := streams.NewTopology("oracle")
 	build(sources{topology}).To("out", text, text)
 	d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{ManualCommit: true})

@@ -42,7 +42,7 @@ func (c cases) addStreams() {
 	c["stream-merge"] = func(s sources) *stream { return s.stream("l").Merge(lower(s.stream("r"))) }
 	c["stream-repartition"] = func(s sources) *stream { return s.stream("in").Repartition("r", 0) }
 	c["stream-eventtime"] = func(s sources) *stream {
-		extract := func(_, value string) time.Time { return time.UnixMilli(int64(sum(value))) }
+		extract := func(_, value string) time.Time { return time.UnixMilli(int64(sumOfRunes(value))) }
 		return streams.From(s.topology, "in", text, text, streams.EventTime(extract))
 	}
 	c["stream-fanout"] = func(s sources) *stream {

@@ -27,8 +27,8 @@ var corpus = flag.String("corpus", "testdata", "directory of the transcripts")
 
 type record = streams.Record[string, string]
 
-// run is a sequence of inputs to a new instance of a topology.
-type run []step
+// recordedRun is a sequence of inputs to a new instance of a topology.
+type recordedRun []step
 
 // step is an input record with the output that it caused in Java.
 type step struct {
@@ -47,7 +47,7 @@ func readLines(t *testing.T, path string) []string {
 	return strings.Split(strings.TrimSpace(string(data)), "\n")
 }
 
-func readTranscript(t *testing.T, path string) (runs []run) {
+func readTranscript(t *testing.T, path string) (runs []recordedRun) {
 	t.Helper()
 	for i, line := range readLines(t, path) {
 		first, rest, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"bytes"
@@ -82,7 +82,7 @@ func (r *run) start() {
 
 // main is what streams.Run does with the zero Config.
 func (r *run) main(in *instance) error {
-	noInput := func(string) []record { return nil }
+	noInput := func(string) []modelRecord { return nil }
 	g, err := graph.Of(newApplication(r.seed, r.code, noInput).Topology).BuildForCluster()
 	if err != nil {
 		return err

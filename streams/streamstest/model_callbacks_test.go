@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 // This file has the application's own functions, which both the library and the batch computation
 // call. Each one panics if it receives a value that no input has.

@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"fmt"
@@ -26,13 +26,13 @@ type application struct {
 	code
 	random *rand.Rand
 	keys   keySpace
-	read   func(topic string) []record // the input of the batch computation
-	steps  []string                    // their kinds
+	read   func(topic string) []modelRecord // the input of the batch computation
+	steps  []string                         // their kinds
 	names  int
 
 	inputs   []*input
 	outputs  []output
-	lookedUp *table // by the latest join of a stream with a table
+	lookedUp *modelTable // by the latest join of a stream with a table
 	// hasKeylessDelete is set if a delete with unknownKey reaches an output or a table.
 	hasKeylessDelete bool
 	// mergesDeletes is set if a delete reaches a merge of different topics.
@@ -63,27 +63,27 @@ var repartitioned = []*input{{partitioner: murmur2}}
 // output is a topic that the application writes, and the result of the batch computation for it.
 type output struct {
 	topic string
-	want  []record
+	want  []modelRecord
 	// onClose has the further results that wait for a window to close, and so may not be there yet.
-	onClose []record
+	onClose []modelRecord
 	// isClosed reports whether the input has closed the window of such a result by the time now.
-	isClosed func(result record, now int64) bool
+	isClosed func(result modelRecord, now int64) bool
 	// A table is compared by its final rows, and a stream by all its records. If ordered is set, the
 	// records of each key must also be in order.
 	isTable, ordered bool
 }
 
-// stream is a stream of the topology, with the records that it must have.
-type stream struct {
+// modelStream is a stream of the topology, with the records that it must have.
+type modelStream struct {
 	*streams.Stream[string, int64]
-	records []record
+	records []modelRecord
 	origins
 	// ordered is set if each key's records stem from one partition, which determines their order.
 	ordered bool
 }
 
-// table is a table of the topology, with the rows that it must have at each time.
-type table struct {
+// modelTable is a table of the topology, with the rows that it must have at each time.
+type modelTable struct {
 	*streams.Table[string, int64]
 	at func(time int64) rows
 	origins
@@ -96,7 +96,7 @@ type origins struct {
 
 const endOfTime = 1 << 62
 
-func newApplication(seed uint64, c code, read func(topic string) []record) *application {
+func newApplication(seed uint64, c code, read func(topic string) []modelRecord) *application {
 	a := &application{Topology: streams.NewTopology(applicationID), code: c, read: read,
 		random: rand.New(rand.NewPCG(seed, 0))}
 	a.keys = pick[keySpace](a.random, 2, 5, 12, 80)
@@ -136,9 +136,9 @@ func (a *application) addInput(r role) *input {
 	return in
 }
 
-func (a *application) source(r role) stream {
+func (a *application) source(r role) modelStream {
 	in := a.addInput(r)
-	s := stream{records: a.read(in.topic), ordered: true}
+	s := modelStream{records: a.read(in.topic), ordered: true}
 	s.sources = []*input{in}
 	s.placedBy = s.sources
 	s.Stream = streams.From(a.Topology, in.topic, streams.String, streams.Decimal)
@@ -150,19 +150,19 @@ func (a *application) source(r role) stream {
 }
 
 // keepRows notes that a topic or a table keeps the rows of a stream, and so needs its deletes.
-func (a *application) keepRows(s stream) {
-	isKeyless := func(r record) bool { return r.key == unknownKey }
+func (a *application) keepRows(s modelStream) {
+	isKeyless := func(r modelRecord) bool { return r.key == unknownKey }
 	a.hasKeylessDelete = a.hasKeylessDelete || slices.ContainsFunc(s.records, isKeyless)
 }
 
-func (a *application) writeStream(s stream) {
+func (a *application) writeStream(s modelStream) {
 	a.keepRows(s)
 	o := output{topic: a.name("out"), want: s.records, ordered: s.ordered}
 	s.To(o.topic, streams.String, streams.Decimal)
 	a.outputs = append(a.outputs, o)
 }
 
-func (a *application) writeTable(t table) {
+func (a *application) writeTable(t modelTable) {
 	o := output{topic: a.name("out"), want: t.at(endOfTime).records(), isTable: true}
 	t.ToStream().To(o.topic, streams.String, streams.Decimal)
 	a.outputs = append(a.outputs, o)

@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 // This file is the batch computation. It imports nothing of the library, and knows nothing of
 // partitions, tasks, stores or stream time.
@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// record is a record of a stream. Values are positive, so the zero value is never a real one.
-type record struct {
+// modelRecord is a record of a stream. Values are positive, so the zero value is never a real one.
+type modelRecord struct {
 	key   string
 	value int64 // or deleted
 	time  int64
@@ -29,21 +29,23 @@ const (
 type rows map[string]int64
 
 // flatMapValues applies f to each value, and passes each delete on. It also filters and maps.
-func flatMapValues(in []record, f func(record) []int64) (out []record) {
+func flatMapValues(in []modelRecord, f func(modelRecord) []int64) (out []modelRecord) {
 	for _, r := range in {
 		if r.value == deleted {
 			out = append(out, r)
 			continue
 		}
 		for _, value := range f(r) {
-			out = append(out, record{r.key, value, r.time})
+			out = append(out, modelRecord{r.key, value, r.time})
 		}
 	}
 	return out
 }
 
-func filter(in []record, keep func(string, int64) bool) []record {
-	return flatMapValues(in, func(r record) []int64 { return valueIf(keep(r.key, r.value), r.value) })
+func filter(in []modelRecord, keep func(string, int64) bool) []modelRecord {
+	return flatMapValues(in, func(r modelRecord) []int64 {
+		return valueIf(keep(r.key, r.value), r.value)
+	})
 }
 
 func valueIf(present bool, value int64) []int64 {
@@ -53,7 +55,7 @@ func valueIf(present bool, value int64) []int64 {
 	return []int64{value}
 }
 
-func mapKeys(in []record, f func(string) string) (out []record) {
+func mapKeys(in []modelRecord, f func(string) string) (out []modelRecord) {
 	for _, r := range in {
 		if r.key != unknownKey {
 			r.key = f(r.key)
@@ -64,30 +66,32 @@ func mapKeys(in []record, f func(string) string) (out []record) {
 }
 
 // rekey repeats each record under each of its new keys.
-func rekey(in []record, keys func(string, int64) []string) (out []record) {
+func rekey(in []modelRecord, keys func(string, int64) []string) (out []modelRecord) {
 	for _, r := range in {
 		if r.value == deleted {
-			out = append(out, record{unknownKey, deleted, r.time})
+			out = append(out, modelRecord{unknownKey, deleted, r.time})
 			continue
 		}
 		for _, key := range keys(r.key, r.value) {
-			out = append(out, record{key, r.value, r.time})
+			out = append(out, modelRecord{key, r.value, r.time})
 		}
 	}
 	return out
 }
 
-func isDelete(r record) bool { return r.value == deleted }
+func isDelete(r modelRecord) bool { return r.value == deleted }
 
-func withoutDeletes(in []record) []record { return slices.DeleteFunc(slices.Clone(in), isDelete) }
+func withoutDeletes(in []modelRecord) []modelRecord {
+	return slices.DeleteFunc(slices.Clone(in), isDelete)
+}
 
 // until returns the records up to and including a time.
-func until(in []record, time int64) []record {
-	return slices.DeleteFunc(slices.Clone(in), func(r record) bool { return r.time > time })
+func until(in []modelRecord, time int64) []modelRecord {
+	return slices.DeleteFunc(slices.Clone(in), func(r modelRecord) bool { return r.time > time })
 }
 
 // latest returns each key's last value.
-func latest(in []record) rows {
+func latest(in []modelRecord) rows {
 	out := rows{}
 	for _, r := range in {
 		out[r.key] = r.value
@@ -97,9 +101,9 @@ func latest(in []record) rows {
 }
 
 // records returns the rows in the order of their keys.
-func (t rows) records() (out []record) {
+func (t rows) records() (out []modelRecord) {
 	for _, key := range slices.Sorted(maps.Keys(t)) {
-		out = append(out, record{key: key, value: t[key]})
+		out = append(out, modelRecord{key: key, value: t[key]})
 	}
 	return out
 }
@@ -113,7 +117,7 @@ func (t rows) get(key string) int64 {
 }
 
 // fold combines each key's values, starting from 0.
-func fold(in []record, add func(total, value int64) int64) rows {
+func fold(in []modelRecord, add func(total, value int64) int64) rows {
 	out := rows{}
 	for _, r := range withoutDeletes(in) {
 		out[r.key] = add(out[r.key], r.value)
@@ -133,8 +137,8 @@ const (
 func (k joinKind) String() string { return [...]string{"inner", "left", "outer"}[k] }
 
 // lookUp joins each record with the value that find returns for it, which may be absent.
-func lookUp(in []record, kind joinKind, find func(record) int64) []record {
-	return flatMapValues(in, func(r record) []int64 {
+func lookUp(in []modelRecord, kind joinKind, find func(modelRecord) int64) []modelRecord {
+	return flatMapValues(in, func(r modelRecord) []int64 {
 		partner := find(r)
 		return valueIf(partner != absent || kind != inner, combine(r.value, partner))
 	})
@@ -142,7 +146,7 @@ func lookUp(in []record, kind joinKind, find func(record) int64) []record {
 
 // joinRows joins two tables by key.
 func joinRows(l, r rows, kind joinKind) rows {
-	out := latest(lookUp(l.records(), kind, func(row record) int64 { return r.get(row.key) }))
+	out := latest(lookUp(l.records(), kind, func(row modelRecord) int64 { return r.get(row.key) }))
 	for key, value := range r {
 		if kind == outer && l.get(key) == absent {
 			out[key] = combine(absent, value)
@@ -152,11 +156,11 @@ func joinRows(l, r rows, kind joinKind) rows {
 }
 
 // joinWithin joins the pairs of records that have one key, and times at most reach apart.
-func joinWithin(ls, rs []record, reach int64) (out []record) {
+func joinWithin(ls, rs []modelRecord, reach int64) (out []modelRecord) {
 	for _, l := range withoutDeletes(ls) {
 		for _, r := range withoutDeletes(rs) {
 			if l.key == r.key && max(l.time-r.time, r.time-l.time) <= reach {
-				out = append(out, record{l.key, combine(l.value, r.value), max(l.time, r.time)})
+				out = append(out, modelRecord{l.key, combine(l.value, r.value), max(l.time, r.time)})
 			}
 		}
 	}
@@ -164,8 +168,10 @@ func joinWithin(ls, rs []record, reach int64) (out []record) {
 }
 
 // unmatched returns the records for which joinWithin finds no partner.
-func unmatched(in, others []record, reach int64) []record {
-	hasPartner := func(r record) bool { return len(joinWithin([]record{r}, others, reach)) > 0 }
+func unmatched(in, others []modelRecord, reach int64) []modelRecord {
+	hasPartner := func(r modelRecord) bool {
+		return len(joinWithin([]modelRecord{r}, others, reach)) > 0
+	}
 	return slices.DeleteFunc(withoutDeletes(in), hasPartner)
 }
 
@@ -208,7 +214,7 @@ func sessions(gap int64) windowing {
 }
 
 // inWindows repeats each record for each of its windows, under the key that windowKey returns.
-func inWindows(in []record, windowsOf windowing) (out []record) {
+func inWindows(in []modelRecord, windowsOf windowing) (out []modelRecord) {
 	in = withoutDeletes(in)
 	times := map[string][]int64{}
 	for _, r := range in {
@@ -218,7 +224,7 @@ func inWindows(in []record, windowsOf windowing) (out []record) {
 		seen := map[window]bool{}
 		for _, w := range windowsOf(slices.Sorted(slices.Values(times[r.key]))) {
 			if !seen[w] && w.first <= r.time && r.time <= w.last {
-				out = append(out, record{windowKey(r.key, w.first), r.value, r.time})
+				out = append(out, modelRecord{windowKey(r.key, w.first), r.value, r.time})
 			}
 			seen[w] = true
 		}

@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"fmt"
@@ -50,7 +50,7 @@ type run struct {
 
 func newRun(t *testing.T, seed uint64) *run {
 	random := rand.New(rand.NewPCG(seed, 1))
-	a := newApplication(seed, code{}, func(string) []record { return nil })
+	a := newApplication(seed, code{}, func(string) []modelRecord { return nil })
 	r := &run{t: t, seed: seed, random: random, facts: map[string]bool{}, isNew: true,
 		inputs: a.inputs, keys: a.keys, histories: map[string]*history{},
 		partitions:    pick[int32](random, 1, 2, 3, 4),
@@ -89,7 +89,7 @@ func newRun(t *testing.T, seed uint64) *run {
 
 // application returns the current code, with the batch computation over the input so far.
 func (r *run) application() *application {
-	read := func(topic string) []record { return r.histories[topic].records() }
+	read := func(topic string) []modelRecord { return r.histories[topic].records() }
 	return newApplication(r.seed, r.code, read)
 }
 
@@ -164,9 +164,9 @@ func (r *run) produceEvents() {
 	}
 }
 
-func (r *run) newBatch(deletes bool, clock func() int64) (batch []record) {
+func (r *run) newBatch(deletes bool, clock func() int64) (batch []modelRecord) {
 	for range 1 + r.random.IntN(20+int(r.keys)) {
-		x := record{r.keys.key(r.random.Int64()), 1 + r.random.Int64N(1000), clock()}
+		x := modelRecord{r.keys.key(r.random.Int64()), 1 + r.random.Int64N(1000), clock()}
 		if deletes && oneIn(r.random, 6) {
 			x.value = deleted
 		}

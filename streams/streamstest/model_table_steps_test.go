@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ import (
 //
 // If a stream looks its rows up, the table stems only from topics of rows, whose times differ from
 // those of all events. Otherwise the result would depend on the order of concurrent records.
-func (a *application) table(steps int, lookedUp bool) table {
+func (a *application) table(steps int, lookedUp bool) modelTable {
 	if steps <= 0 {
 		return a.toTable(a.source(rowsRole))
 	}
@@ -33,25 +33,27 @@ func (a *application) table(steps int, lookedUp bool) table {
 }
 
 // with returns the result of a step that computes its rows from those of t.
-func (t table) with(next *streams.Table[string, int64], compute func([]record) rows) table {
-	return table{next, func(time int64) rows { return compute(t.at(time).records()) }, t.origins}
+func (t modelTable) with(
+	next *streams.Table[string, int64], compute func([]modelRecord) rows,
+) modelTable {
+	return modelTable{next, func(time int64) rows { return compute(t.at(time).records()) }, t.origins}
 }
 
-func (a *application) toTable(s stream) table {
+func (a *application) toTable(s modelStream) modelTable {
 	a.keepRows(s)
 	for _, in := range s.sources {
 		in.feedsTable = true
 	}
 	at := func(time int64) rows { return latest(until(s.records, time)) }
-	return table{s.ToTable(a.step("ToTable")), at, s.origins}
+	return modelTable{s.ToTable(a.step("ToTable")), at, s.origins}
 }
 
-func (a *application) aggregate(s stream) table {
+func (a *application) aggregate(s modelStream) modelTable {
 	if s.ordered && oneIn(a.random, 2) {
 		return a.toTable(s)
 	}
 	grouped, s := a.group(s)
-	t := table{origins: s.origins}
+	t := modelTable{origins: s.origins}
 	if len(s.placedBy) > 1 { // the library may repartition merged topics
 		t.placedBy = slices.Concat(s.placedBy, repartitioned)
 	}
@@ -73,20 +75,20 @@ func (a *application) aggregate(s stream) table {
 	return t
 }
 
-func (a *application) view(t table) table {
+func (a *application) view(t modelTable) modelTable {
 	if oneIn(a.random, 2) {
 		a.step("Table.Filter")
-		common := func(in []record) rows { return latest(filter(in, isCommon)) }
+		common := func(in []modelRecord) rows { return latest(filter(in, isCommon)) }
 		return t.with(t.Filter(isCommon), common)
 	}
 	a.step("MapTableValues")
-	scrambled := func(r record) []int64 { return []int64{scramble(r.value)} }
+	scrambled := func(r modelRecord) []int64 { return []int64{scramble(r.value)} }
 	return t.with(streams.MapTableValues(t.Table, scramble),
-		func(in []record) rows { return latest(flatMapValues(in, scrambled)) })
+		func(in []modelRecord) rows { return latest(flatMapValues(in, scrambled)) })
 }
 
 // regroup sums the rows of each group. It filters out the groups that have lost their last row.
-func (a *application) regroup(t table) table {
+func (a *application) regroup(t modelTable) modelTable {
 	name := a.step("GroupTableBy")
 	group := func(k string, v int64) (string, int64) { return a.keys.ofValue(k, v), v }
 	subtract := func(total, value int64) int64 { return total - genuine(value) }
@@ -94,13 +96,15 @@ func (a *application) regroup(t table) table {
 		Reduce(name, sum, subtract).
 		Filter(func(_ string, total int64) bool { return total != 0 })
 	t.placedBy = repartitioned
-	return t.with(sums, func(in []record) rows { return fold(rekey(in, only(a.keys.ofValue)), sum) })
+	return t.with(sums, func(in []modelRecord) rows {
+		return fold(rekey(in, only(a.keys.ofValue)), sum)
+	})
 }
 
-func (a *application) joinTables(l, r table) table {
+func (a *application) joinTables(l, r modelTable) modelTable {
 	kind := pick(a.random, inner, left, outer)
 	a.step(kind, " JoinTables")
-	t := table{origins: a.byKey(l.origins, r.origins)}
+	t := modelTable{origins: a.byKey(l.origins, r.origins)}
 	t.at = func(time int64) rows { return joinRows(l.at(time), r.at(time), kind) }
 	switch kind {
 	case inner:
@@ -113,15 +117,15 @@ func (a *application) joinTables(l, r table) table {
 	return t
 }
 
-func (a *application) joinForeignKey(l, r table) table {
+func (a *application) joinForeignKey(l, r modelTable) modelTable {
 	kind := pick(a.random, inner, left)
 	name := a.step(kind, " JoinForeignKey")
 	a.byKey(origins{placedBy: repartitioned}, r.origins)
 	key := func(k string, v int64) (string, bool) { return a.keys.ofValue(k, v), true }
-	t := table{origins: l.origins}
+	t := modelTable{origins: l.origins}
 	t.at = func(time int64) rows {
 		referenced := r.at(time)
-		find := func(row record) int64 { return referenced.get(a.keys.ofValue(row.key, row.value)) }
+		find := func(row modelRecord) int64 { return referenced.get(a.keys.ofValue(row.key, row.value)) }
 		return latest(lookUp(l.at(time).records(), kind, find))
 	}
 	if kind == inner {

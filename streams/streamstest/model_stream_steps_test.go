@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 )
 
 // stream returns a random stream with about the given number of steps.
-func (a *application) stream(steps int) stream {
+func (a *application) stream(steps int) modelStream {
 	if steps <= 0 {
 		return a.source(eventsRole)
 	}
@@ -23,35 +23,35 @@ func (a *application) stream(steps int) stream {
 }
 
 // with returns the result of a step that keeps the keys and their order.
-func (s stream) with(next *streams.Stream[string, int64], records []record) stream {
+func (s modelStream) with(next *streams.Stream[string, int64], records []modelRecord) modelStream {
 	s.Stream = next
 	s.records = records
 	return s
 }
 
-func (a *application) transform(s stream) stream {
+func (a *application) transform(s modelStream) modelStream {
 	switch a.random.IntN(4) {
 	case 0:
 		a.step("MapValues")
-		scrambled := func(r record) []int64 { return []int64{scramble(r.value)} }
+		scrambled := func(r modelRecord) []int64 { return []int64{scramble(r.value)} }
 		return s.with(streams.MapValues(s.Stream, scramble), flatMapValues(s.records, scrambled))
 	case 1:
 		a.step("FlatMapValues")
-		parts := func(r record) []int64 { return split(r.value) }
+		parts := func(r modelRecord) []int64 { return split(r.value) }
 		return s.with(streams.FlatMapValues(s.Stream, split), flatMapValues(s.records, parts))
 	}
 	a.step("Filter")
 	return s.with(s.Filter(isCommon), filter(s.records, isCommon))
 }
 
-func (a *application) mapKeys(s stream) stream {
+func (a *application) mapKeys(s modelStream) modelStream {
 	a.step("MapKeys")
 	s.placedBy = repartitioned
 	return s.with(streams.MapKeys(s.Stream, a.keys.next), mapKeys(s.records, a.keys.next))
 }
 
 // rekeying returns the input of a step that computes keys from values.
-func (a *application) rekeying(s stream) stream {
+func (a *application) rekeying(s modelStream) modelStream {
 	s.placedBy = repartitioned
 	s.ordered = false
 	if a.dropsDeletes {
@@ -60,9 +60,11 @@ func (a *application) rekeying(s stream) stream {
 	return s
 }
 
-func (s stream) events() stream { return s.with(s.DropDeletes(), withoutDeletes(s.records)) }
+func (s modelStream) events() modelStream {
+	return s.with(s.DropDeletes(), withoutDeletes(s.records))
+}
 
-func (a *application) selectKey(s stream) stream {
+func (a *application) selectKey(s modelStream) modelStream {
 	a.step("SelectKey")
 	s = a.rekeying(s)
 	return s.with(streams.SelectKey(s.Stream, a.keys.ofValue), rekey(s.records, only(a.keys.ofValue)))
@@ -72,7 +74,7 @@ func only(key func(string, int64) string) func(string, int64) []string {
 	return func(k string, v int64) []string { return []string{key(k, v)} }
 }
 
-func (a *application) flatMap(s stream) stream {
+func (a *application) flatMap(s modelStream) modelStream {
 	a.step("FlatMap")
 	keys := func(k string, v int64) []string { return []string{k, a.keys.ofValue(k, v)}[:v%3] }
 	pairs := func(k string, v int64) (out []streams.KeyValue[string, int64]) {
@@ -86,7 +88,7 @@ func (a *application) flatMap(s stream) stream {
 }
 
 // branch writes the second branch to a topic, or merges it back after a step.
-func (a *application) branch(s stream) stream {
+func (a *application) branch(s modelStream) modelStream {
 	a.step("Branch")
 	matched, rest := s.Branch(isCommon)
 	common := s.with(matched, filter(s.records, isCommon))
@@ -98,7 +100,7 @@ func (a *application) branch(s stream) stream {
 	return merged(common, pick(a.random, a.transform, a.selectKey)(rare))
 }
 
-func (a *application) merge(s stream) stream {
+func (a *application) merge(s modelStream) modelStream {
 	a.step("Merge")
 	other := a.stream(a.random.IntN(2))
 	if a.mergesEvents {
@@ -110,8 +112,8 @@ func (a *application) merge(s stream) stream {
 	return both
 }
 
-func merged(l, r stream) stream {
-	return stream{Stream: l.Merge(r.Stream), records: slices.Concat(l.records, r.records),
+func merged(l, r modelStream) modelStream {
+	return modelStream{Stream: l.Merge(r.Stream), records: slices.Concat(l.records, r.records),
 		origins: l.and(r.origins)}
 }
 
@@ -127,7 +129,7 @@ func (a *application) byKey(l, r origins) origins {
 }
 
 // joinTable joins each record with the row that its key had at the record's time.
-func (a *application) joinTable(s stream) stream {
+func (a *application) joinTable(s modelStream) modelStream {
 	if a.lookedUp == nil || oneIn(a.random, 2) {
 		a.lookedUp = new(a.table(a.random.IntN(2), true))
 	}
@@ -135,28 +137,30 @@ func (a *application) joinTable(s stream) stream {
 	kind := pick(a.random, inner, left)
 	name := a.step(kind, " JoinTable")
 	s.placedBy = a.byKey(s.origins, t.origins).placedBy
-	records := lookUp(s.records, kind, func(r record) int64 { return t.at(r.time).get(r.key) })
+	records := lookUp(s.records, kind, func(r modelRecord) int64 { return t.at(r.time).get(r.key) })
 	if kind == inner {
 		return s.with(streams.JoinTable(s.Stream, t.Table, name, combine), records)
 	}
 	return s.with(streams.LeftJoinTable(s.Stream, t.Table, name, combineLeft), records)
 }
 
-func (a *application) joinGlobal(s stream) stream {
+func (a *application) joinGlobal(s modelStream) modelStream {
 	topic := a.addInput(globalRole).topic
 	kind := pick(a.random, inner, left)
 	name := a.step(kind, " JoinGlobal")
 	g := streams.FromGlobalTable(a.Topology, topic, name, streams.String, streams.Decimal)
 	all := latest(a.read(topic))
 	key := a.keys.ofValue
-	records := lookUp(s.records, kind, func(r record) int64 { return all.get(key(r.key, r.value)) })
+	records := lookUp(s.records, kind, func(r modelRecord) int64 {
+		return all.get(key(r.key, r.value))
+	})
 	if kind == inner {
 		return s.with(streams.JoinGlobal(s.Stream, g, key, combine), records)
 	}
 	return s.with(streams.LeftJoinGlobal(s.Stream, g, key, combineLeft), records)
 }
 
-func (a *application) joinStream(l stream) stream {
+func (a *application) joinStream(l modelStream) modelStream {
 	const kind = "Join"
 	if slices.Contains(a.steps, kind) {
 		return l // a second one could have too many results
@@ -164,23 +168,23 @@ func (a *application) joinStream(l stream) stream {
 	name := a.step(kind)
 	r := a.stream(a.random.IntN(2))
 	reach, windows := a.joinWindows()
-	return stream{Stream: streams.Join(l.Stream, r.Stream, name, windows, combine),
+	return modelStream{Stream: streams.Join(l.Stream, r.Stream, name, windows, combine),
 		records: joinWithin(l.records, r.records, reach), origins: a.byKey(l.origins, r.origins)}
 }
 
 // writeOuterJoin ends a topology with a left or outer join of two streams.
-func (a *application) writeOuterJoin(l, r stream) {
+func (a *application) writeOuterJoin(l, r modelStream) {
 	kind := pick(a.random, left, outer)
 	name := a.step(kind, " Join")
 	reach, windows := a.joinWindows()
 	a.byKey(l.origins, r.origins)
 	o := output{topic: a.name("out"), want: joinWithin(l.records, r.records, reach)}
 	for _, x := range unmatched(l.records, r.records, reach) {
-		o.onClose = append(o.onClose, record{x.key, combine(x.value, absent), x.time})
+		o.onClose = append(o.onClose, modelRecord{x.key, combine(x.value, absent), x.time})
 	}
 	// A record with the same key is in the same task. The wall clock may have limited its time.
 	// These results are emitted in batches, which can double the wait; see streams.LeftJoin.
-	o.isClosed = func(result record, now int64) bool {
+	o.isClosed = func(result modelRecord, now int64) bool {
 		end := result.time + 2*(reach+disorder.Milliseconds()) + lead.Milliseconds()
 		all := slices.Concat(l.records, r.records)
 		// A delete emits no batch, nor does a record that is behind it. With a backlog in the other
@@ -190,7 +194,7 @@ func (a *application) writeOuterJoin(l, r stream) {
 				end = max(end, x.time)
 			}
 		}
-		closes := func(x record) bool { return x.key == result.key && x.time > end && x.time <= now }
+		closes := func(x modelRecord) bool { return x.key == result.key && x.time > end && x.time <= now }
 		return slices.ContainsFunc(withoutDeletes(all), closes)
 	}
 	var joined *streams.Stream[string, int64]
@@ -199,7 +203,7 @@ func (a *application) writeOuterJoin(l, r stream) {
 	} else {
 		joined = streams.OuterJoin(l.Stream, r.Stream, name, windows, combineOuter)
 		for _, x := range unmatched(r.records, l.records, reach) {
-			o.onClose = append(o.onClose, record{x.key, combine(absent, x.value), x.time})
+			o.onClose = append(o.onClose, modelRecord{x.key, combine(absent, x.value), x.time})
 		}
 	}
 	joined.To(o.topic, streams.String, streams.Decimal)
@@ -214,7 +218,7 @@ func (a *application) joinWindows() (reach int64, windows streams.JoinWindows) {
 func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // group groups a stream by its key or by a new one, and returns the stream as it is aggregated.
-func (a *application) group(s stream) (*streams.Grouped[string, int64], stream) {
+func (a *application) group(s modelStream) (*streams.Grouped[string, int64], modelStream) {
 	if oneIn(a.random, 2) {
 		return s.GroupByKey(), s
 	}
@@ -225,7 +229,7 @@ func (a *application) group(s stream) (*streams.Grouped[string, int64], stream) 
 }
 
 // writeWindows counts or sums a stream in windows.
-func (a *application) writeWindows(s stream) {
+func (a *application) writeWindows(s modelStream) {
 	grouped, s := a.group(s)
 	size := pick[int64](a.random, 20, 100, 3000)
 	windows := pick(a.random, []struct {

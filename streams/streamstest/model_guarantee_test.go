@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"cmp"
@@ -12,6 +12,18 @@ import (
 	"odradek/dev/testkit/suite"
 	"odradek/sim/testbed"
 )
+
+// The model files test the guarantee of package streams: with default settings, an application's
+// output equals a batch computation over its input, or the application has stopped with an error
+// whose remedy works. After this file, read model_story_test.go and model_stops_test.go.
+//
+// Each seed chooses a small topology, its producers and what happens to it. The production engine
+// runs it against a simulated broker, on virtual time. To run other seeds, or one with its logs:
+//
+//	ODRADEK_SEED=1001-1200 go test ./streams/streamstest -run OutputEqualsBatch -v
+//	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test ./streams/streamstest -run OutputEqualsBatch -v
+//
+// Faults of brokers, disks and the network are the subject of internal/simulation.
 
 // A campaign of at least coverageSeedsMin seeds must reach every kind of stop, step and event.
 const coverageSeedsMin = 200
@@ -117,7 +129,7 @@ func (r *run) compare(o output) {
 			r.t.Fatalf("%s lacks %v, whose window has closed", o.topic, result)
 		}
 	}
-	order := func(a, b record) int {
+	order := func(a, b modelRecord) int {
 		if o.ordered {
 			return cmp.Compare(a.key, b.key)
 		}

@@ -1,4 +1,4 @@
-package model_test
+package streamstest_test
 
 import (
 	"errors"
@@ -33,7 +33,7 @@ func (p partitioner) partition(key string, partitions int32) int32 {
 // history is what has happened to an input topic. Records are produced, processed and removed by
 // retention in whole batches, so the counts are numbers of batches.
 type history struct {
-	batches [][]record
+	batches [][]modelRecord
 	ends    [][]gateway.Offset // of the topic after each batch
 	expired int
 	isKept  bool // retention no longer applies
@@ -45,7 +45,7 @@ type history struct {
 }
 
 // records returns the input of the batch computation.
-func (h *history) records() (all []record) {
+func (h *history) records() (all []modelRecord) {
 	for i, batch := range h.batches {
 		if !h.ignored[i] {
 			all = append(all, batch...)
@@ -61,7 +61,7 @@ func (h *history) skipExpired() {
 	}
 }
 
-func (r *run) produce(in *input, batch []record) {
+func (r *run) produce(in *input, batch []modelRecord) {
 	config := gateway.ProducerConfig{Timeout: 10 * time.Second}
 	if r.transactional {
 		config.TransactionalID = "producer"
@@ -160,10 +160,10 @@ func (r *run) hasLag() (lags bool) {
 }
 
 // readOutput returns the committed records of a topic.
-func (r *run) readOutput(topic string) (records []record) {
+func (r *run) readOutput(topic string) (records []modelRecord) {
 	for _, end := range r.stableEnds(topic) {
 		for _, encoded := range r.Reread(end.TopicPartition) {
-			x := record{string(encoded.Key), deleted, encoded.Timestamp}
+			x := modelRecord{string(encoded.Key), deleted, encoded.Timestamp}
 			if encoded.Value != nil {
 				var err error
 				x.value, err = strconv.ParseInt(string(encoded.Value), 10, 64)
