@@ -4,8 +4,10 @@
 // [LiveBytes] for measuring memory.
 //
 // The quick suite is `go test ./...`. The long suite, `make long`, sets LONG_TESTS=1 and runs every
-// test at its full size. A test that takes more than about a second should scale itself with
-// [Size], [Sample] or [QuickChecks], or, if it cannot, call [LongOnly].
+// test at its full size. In the quick suite, a package has about three seconds for its ordinary
+// behaviour, the checks of generated pages, and the data of the releases. A search scales itself
+// with [Size], [Sample] or [QuickChecks]. A test of a rare fault or of a limit calls [LongOnly],
+// unless it takes less than about a tenth of a second.
 //
 // Call those four functions and [Long] from tests, never from TestMain or a package-level
 // initializer. The test cache records only the variables that are read while tests run, and would
