@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
-	"odradek/diskio/volume"
 )
 
 // Reactor is the event loop to which a Disk delivers completions. netio.Shard implements it.
@@ -129,7 +128,7 @@ func Open(path string, options Options) (*Directory, error) {
 		_ = unix.Close(root) // opened read-only, so no data can be lost
 		return nil, err
 	}
-	_, device := volume.At(path)
+	_, device := VolumeUsageAt(path)
 	return &Directory{
 		path: path, options: options, root: root, lock: lock, copiesOnWrite: isBtrfs(root),
 		workers: newWorkers(), reclaimer: newReclaimer(), reserve: startReserve(root, options),

@@ -16,7 +16,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/diskio/volume"
 )
 
 // vectorsMax is the maximum number of buffers that WriteVector passes to one system call.
@@ -316,7 +315,7 @@ func (d *Disk) Buffer(size int) []byte {
 
 // Space returns the available and total bytes of the file system, or zeros if they are unknown.
 func (d *Disk) Space() (free, total int64) {
-	usage := volume.Of(d.directory.root)
+	usage := volumeUsageOf(d.directory.root)
 	d.reserved.Store(usage.Reserved)
 	return usage.Free, usage.Total
 }

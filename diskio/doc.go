@@ -5,8 +5,7 @@
 // prefetches run on the Directory's worker goroutines. Each Directory has its own workers and
 // rings, so one slow device does not hold up the queued I/O of another.
 //
-// The folder volume reports the size and usage of a file system, and providers reads settings from
-// files and the environment.
+// The folder providers reads settings from files and the environment.
 //
 // # Linux backend
 //

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/core/env/diskguard"
-	"odradek/core/env/diskguard/guardtest"
+	"odradek/core/env/envtest"
 	"odradek/core/task"
 	"odradek/dev/testkit/suite"
 )
@@ -38,11 +38,11 @@ func guardedOptions() Options {
 }
 
 func TestGuardContract(t *testing.T) {
-	guardtest.Suite(t, func(t *testing.T, body func(*task.Task, guardtest.Subject)) {
+	envtest.GuardSuite(t, func(t *testing.T, body func(*task.Task, envtest.GuardedDisk)) {
 		onDiskWith(t, t.TempDir(), guardedOptions(), func(tk *task.Task, d *Disk) {
 			d.runner.tick = time.Minute
 			g := &gate{runner: d.runner}
-			body(tk, guardtest.Subject{
+			body(tk, envtest.GuardedDisk{
 				Disk: diskguard.New(d, tk.Loop(), g),
 				Hang: func() { g.shut, g.open = true, make(chan struct{}) },
 				Thaw: func() { close(g.open) },

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/diskio/volume"
 )
 
 // Like disk space (reserve.go), inodes have a reserve. It consists of empty, numbered files
@@ -125,7 +124,7 @@ func (s *spaceReserve) lacksInodes(err error) bool {
 	if !IsFull(err) {
 		return false
 	}
-	if r := volume.Of(s.root); r.TotalInodes == 0 || r.FreeInodes > 0 {
+	if r := volumeUsageOf(s.root); r.TotalInodes == 0 || r.FreeInodes > 0 {
 		return false
 	}
 	s.inodes.uncounted.Store(false)

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/diskio/volume"
 )
 
 // On a full disk, the node rejects new records, but must still be able to start, commit offsets and
@@ -131,7 +130,7 @@ func (s *spaceReserve) check() time.Duration {
 // usage returns the file system's usage and reports whether its size is known. Unknown figures are
 // 0. They need no reserve, and so end any shortage.
 func (s *spaceReserve) usage() (Space, bool) {
-	u := volume.Of(s.root)
+	u := volumeUsageOf(s.root)
 	r := Space{Free: u.Free, Total: u.Total, Reserved: u.Reserved}
 	if u.FreeInodes > 0 || !s.inodes.uncounted.Load() {
 		r.FreeInodes, r.TotalInodes = u.FreeInodes, u.TotalInodes

@@ -10,7 +10,7 @@ import (
 	"odradek/core/base/budget"
 	"odradek/core/base/units"
 	"odradek/core/metadata/config"
-	"odradek/diskio/volume"
+	"odradek/diskio"
 	"odradek/node/nodeopts"
 )
 
@@ -64,7 +64,7 @@ func inspectHost(node *config.Node, memoryBytes int64) (host, error) {
 		fileLimit:   int(min(limit.Cur, unlimited)),
 	}
 	for _, path := range node.Directories() {
-		usage, device := volume.At(path)
+		usage, device := diskio.VolumeUsageAt(path)
 		at := slices.IndexFunc(h.volumes, func(v hostVolume) bool { return v.device == device })
 		if at < 0 {
 			at = len(h.volumes)

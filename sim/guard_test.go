@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/env/diskguard"
-	"odradek/core/env/diskguard/guardtest"
+	"odradek/core/env/envtest"
 	"odradek/core/task"
 	"odradek/sim/disk"
 )
@@ -13,11 +13,11 @@ import (
 func TestGuardContract(t *testing.T) {
 	h := &harness{}
 	for range 4 { // Each iteration has a new seed, which varies when an abandoned call takes effect.
-		guardtest.Suite(t, func(t *testing.T, body func(*task.Task, guardtest.Subject)) {
+		envtest.GuardSuite(t, func(t *testing.T, body func(*task.Task, envtest.GuardedDisk)) {
 			on := h.Directory(t).(*simulated)
 			h.Run(t, on, func(tk *task.Task, w *env.World) {
 				mount, d := w.Disk.(*disk.Mount), on.world.nodes[0].disk
-				body(tk, guardtest.Subject{Disk: diskguard.New(mount, w.Loop, mount),
+				body(tk, envtest.GuardedDisk{Disk: diskguard.New(mount, w.Loop, mount),
 					Hang: func() { d.Hang(h.seed, 0) }, Thaw: d.Thaw})
 			})
 		})

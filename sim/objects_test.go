@@ -8,14 +8,16 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/env/envtest"
 	"odradek/core/task"
-	"odradek/netio/objectstore/objecttest"
 	"odradek/sim/fault"
 	"odradek/sim/simobjects"
 )
 
 // runWithBucket runs body in each process of a node, until it returns.
-func runWithBucket(t *testing.T, c Config, b *simobjects.Bucket, body objecttest.Body) *Report {
+func runWithBucket(
+	t *testing.T, c Config, b *simobjects.Bucket, body envtest.ObjectStoreBody,
+) *Report {
 	w, done := New(c), false
 	w.AddNode("node", 1, func(e *env.World) {
 		e.Loop.Spawn("body", func(t *task.Task) {
@@ -33,7 +35,7 @@ func runWithBucket(t *testing.T, c Config, b *simobjects.Bucket, body objecttest
 }
 
 func TestObjectStoreContract(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		if r := runWithBucket(t, Config{}, simobjects.New(), body); r.Failure != nil {
 			t.Error(r)
 		}

@@ -32,7 +32,7 @@ connectors: binary
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test -count 1 \
-		-parallel 4 ./connect/postgres/internal/copytest
+		-parallel 4 ./connect/postgres
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
 	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 $(CONNECTORS_OTHERS)
 	bin/odradek jepsen connect --time 1s --scale 2

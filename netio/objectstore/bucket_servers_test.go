@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"odradek/core/env"
+	"odradek/core/env/envtest"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/dev/testkit/suite"
-	"odradek/netio/objectstore/objecttest"
 )
 
 // The server ignores ranges, and matches only unquoted ETags.
 func TestNonstandardServerContract(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		backend := fakeS3(t)
 		run(t, open(t, serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			r.Header.Del("Range")
@@ -25,7 +25,7 @@ func TestNonstandardServerContract(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		}))), body)
-	}, objecttest.RepeatsDirectories)
+	}, envtest.RepeatsDirectories)
 }
 
 func TestOnlyAWrongRejectionIsRepeatedWithoutQuotes(t *testing.T) {

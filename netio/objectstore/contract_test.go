@@ -15,37 +15,37 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"odradek/core/env"
+	"odradek/core/env/envtest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/dev/testkit/suite"
 	"odradek/jepsen/testserver"
-	"odradek/netio/objectstore/objecttest"
 )
 
 func TestDirectoryContract(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		run(t, openPath(t, filepath.Join(t.TempDir(), "store")), body)
 	})
 }
 
 func TestFakeS3Contract(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		run(t, open(t, serve(t, fakeS3(t))), body)
-	}, objecttest.RepeatsDirectories)
+	}, envtest.RepeatsDirectories)
 }
 
 func TestContractUnderAPolicyForThePrefix(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		run(t, open(t, serve(t, testserver.LimitToPrefix(fakeS3(t), "some/prefix/"))), body)
-	}, objecttest.RepeatsDirectories)
+	}, envtest.RepeatsDirectories)
 }
 
 func TestSeaweedFSContract(t *testing.T) {
 	server := testserver.S3(t)
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		run(t, open(t, settingsOf(server)), body)
-	}, objecttest.Unordered, objecttest.KeepsDirectories)
+	}, envtest.Unordered, envtest.KeepsDirectories)
 }
 
 func settingsOf(server *testserver.S3Server) config.RemoteStorage {
@@ -80,7 +80,7 @@ func openPath(t *testing.T, path string) *Store {
 	return open(t, config.RemoteStorage{URL: "file://" + path})
 }
 
-func run(t *testing.T, s *Store, body objecttest.Body) {
+func run(t *testing.T, s *Store, body envtest.ObjectStoreBody) {
 	suite.NoError(t, Run(context.Background(), s, func(t *task.Task, objects *Client) error {
 		body(t, objects)
 		return nil

@@ -16,5 +16,5 @@
 // object as denied. Google Cloud Storage applies If-Match only to reads, Garage has no conditional
 // writes, and Azure Blob Storage has them only in its own API, for which there is no backend.
 //
-// Read store.go first. Package objecttest has the contract test.
+// Read store.go first. Package core/env/envtest has the contract test.
 package objectstore

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"odradek/core/env"
+	"odradek/core/env/envtest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/dev/testkit/suite"
-	"odradek/netio/objectstore/objecttest"
 )
 
 // rehearse returns a bucket with some keys, and an overlay of it that must only read it.
@@ -40,11 +40,11 @@ func rehearse(t *testing.T, scratchURL string, keys ...string) (source, view *St
 
 // The overlay is empty because it has deleted the source's object.
 func TestOverlayContract(t *testing.T) {
-	objecttest.Suite(t, func(t *testing.T, body objecttest.Body) {
+	envtest.ObjectStoreSuite(t, func(t *testing.T, body envtest.ObjectStoreBody) {
 		_, view := rehearse(t, "s3://bucket/scratch", "a")
 		suite.NoError(t, doKey(t, view, "delete", "a"))
 		run(t, view, body)
-	}, objecttest.KeepsDirectories)
+	}, envtest.KeepsDirectories)
 }
 
 func TestOverlayOfAChangingSource(t *testing.T) {

@@ -29,5 +29,5 @@
 //     the data.
 //
 // The package is deterministic. Packages diskio and sim/disk each provide a Runner, and package
-// guardtest has their contract test.
+// envtest has their contract test.
 package diskguard

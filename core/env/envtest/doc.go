@@ -1,6 +1,7 @@
 // Package envtest is the conformance suite that every implementation of core/env must pass. The
 // simulator and the real backends each implement Harness and call Suite from a test. Any
-// difference between them is a bug in the simulator.
+// difference between them is a bug in the simulator. GuardSuite does the same for a guarded disk,
+// and ObjectStoreSuite for an env.ObjectStore.
 //
 // A test case checks only what core/env guarantees. It must not depend on timing (a generous
 // timeout turns a hang into a failure), on kernel buffer sizes or on unspecified behaviour.

@@ -17,7 +17,7 @@ import (
 
 	"odradek/dev/conformance/internal/clients"
 	"odradek/dev/conformance/internal/suite"
-	"odradek/diskio/volume"
+	"odradek/diskio"
 )
 
 const (
@@ -151,7 +151,7 @@ func runRealInput(ctx context.Context, s *suite.Suite, size ByteCount, asJSON bo
 	if len(plain)+len(killed) == 0 {
 		return fmt.Errorf("nothing to run: %q matches no transfer", s.Only)
 	}
-	usage, _ := volume.At(s.Dir)
+	usage, _ := diskio.VolumeUsageAt(s.Dir)
 	if want := spaceFactor * int64(size); usage.Total > 0 && usage.Free < want {
 		return fmt.Errorf("%s has %d MiB free, but %d MiB are needed: lower -bytes or change $TMPDIR",
 			s.Dir, usage.Free>>20, want>>20)

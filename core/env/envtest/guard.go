@@ -1,4 +1,4 @@
-package guardtest
+package envtest
 
 import (
 	"bytes"
@@ -10,15 +10,15 @@ import (
 	"odradek/core/task"
 )
 
-// Subject is a guarded disk with an empty directory.
-type Subject struct {
+// GuardedDisk is a guarded disk with an empty directory.
+type GuardedDisk struct {
 	Disk env.Disk
 	// Hang makes the next call through the Runner hang, and Thaw lets that call return.
 	Hang, Thaw func()
 }
 
-// Suite runs each case in a task that run provides.
-func Suite(t *testing.T, run func(t *testing.T, body func(*task.Task, Subject))) {
+// GuardSuite is the contract test of a guarded disk. It runs each case in a task that run provides.
+func GuardSuite(t *testing.T, run func(t *testing.T, body func(*task.Task, GuardedDisk))) {
 	for _, c := range []struct {
 		name string
 		body func(*fixture)
@@ -31,13 +31,13 @@ func Suite(t *testing.T, run func(t *testing.T, body func(*task.Task, Subject)))
 		{"a failed queued call fails the disk", lateFailureIsReported},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			run(t, func(tk *task.Task, subject Subject) { c.body(&fixture{subject, t, tk}) })
+			run(t, func(tk *task.Task, subject GuardedDisk) { c.body(&fixture{subject, t, tk}) })
 		})
 	}
 }
 
 type fixture struct {
-	Subject
+	GuardedDisk
 	test *testing.T
 	task *task.Task
 }

@@ -1,4 +1,4 @@
-package copytest
+package postgres_test
 
 import (
 	"fmt"
@@ -63,7 +63,7 @@ type table struct {
 func pick[T any](r *run, choices ...T) T { return choices[r.random.IntN(len(choices))] }
 
 func (r *run) newColumn(t *table) column {
-	builtIn := string(suite.Must(os.ReadFile("../../testdata/types.txt")))
+	builtIn := string(suite.Must(os.ReadFile("testdata/types.txt")))
 	c := column{name: fmt.Sprint("c", len(t.columns))}
 	c.dataType = pick(r, parseTypes(pick(r, builtIn, unusualTypes))...)
 	t.columns = append(t.columns, c)

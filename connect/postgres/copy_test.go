@@ -1,4 +1,4 @@
-package copytest
+package postgres_test
 
 import (
 	"fmt"
@@ -15,6 +15,16 @@ import (
 	"odradek/jepsen/testserver"
 	"odradek/netio/wait"
 )
+
+// These tests check one promise: with default settings, the copy of a database equals its source,
+// or a table has stopped with a remedy that works.
+//
+// Each seed starts a broker and a worker from the binary in $ODRADEK_BIN, and performs random
+// operations on a real PostgreSQL. A seed fixes the operations, but not their timing. `make
+// connectors` runs the default seeds, and ODRADEK_SEED selects others, such as 7 or 1-200.
+//
+// copy_tables_test.go changes and compares the tables, copy_site_test.go runs the processes, and
+// copy_remedies_test.go lists the stops that are allowed.
 
 const (
 	seedsDefault = 16

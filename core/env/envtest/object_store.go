@@ -1,4 +1,4 @@
-package objecttest
+package envtest
 
 import (
 	"bytes"
@@ -12,8 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// Body is a test case. It reports failures to the test and does not call FailNow.
-type Body func(t *task.Task, objects env.ObjectStore)
+// ObjectStoreBody is a test case. It reports failures to the test and does not call FailNow.
+type ObjectStoreBody func(t *task.Task, objects env.ObjectStore)
 
 // Quirk is a way in which the listings of some S3 servers differ from those of AWS.
 type Quirk int
@@ -25,9 +25,10 @@ const (
 	KeepsDirectories                // a subdirectory is listed after its last object is deleted
 )
 
-// Suite runs every case as a subtest. run must call body in a task, with an empty store, and return
-// after body has returned.
-func Suite(t *testing.T, run func(t *testing.T, body Body), quirks ...Quirk) {
+// ObjectStoreSuite is the contract test of an env.ObjectStore. run must call body in a task, with
+// an empty store, and return after body has returned. The store must inject no faults, and its
+// listings must not be stale.
+func ObjectStoreSuite(t *testing.T, run func(*testing.T, ObjectStoreBody), quirks ...Quirk) {
 	for _, c := range []struct {
 		name string
 		body func(*scene)

@@ -1,4 +1,4 @@
-package objecttest
+package envtest
 
 import (
 	"errors"

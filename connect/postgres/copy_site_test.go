@@ -1,4 +1,4 @@
-package copytest
+package postgres_test
 
 import (
 	"context"
