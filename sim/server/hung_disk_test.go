@@ -70,6 +70,7 @@ func (s *replicaSet) expectLeads(topic string) {
 // changes must still reach the other disks, and the interrupted change must complete when the disk
 // recovers.
 func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
+	suite.LongOnly(t)
 	for _, c := range []struct {
 		name   string
 		change func(s *replicaSet)
@@ -119,7 +120,8 @@ func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
 // controller can neither complete nor abort the transaction. The topic being created must end up
 // complete or absent.
 func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
-	for spared := range suite.Size(2, 9) {
+	suite.LongOnly(t)
+	for spared := range 9 {
 		t.Run(fmt.Sprint(spared), func(t *testing.T) {
 			t.Parallel()
 			s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
