@@ -16,21 +16,28 @@ type Leader struct {
 // Distribute returns the encoded assignment of each member. It is a gateway.MemberConfig.Assign.
 func (l Leader) Distribute(members []gateway.MemberMetadata) ([][]byte, error) {
 	all := make([]*peer, len(members))
+	var admitted []*peer
 	for i, m := range members {
-		// Unreadable metadata has no layout, so its member gets no tasks.
+		// Unreadable metadata has no version, so its member is rejected like one of release 0.3. That
+		// release exits if its assignment lacks its layout.
 		s, _ := DecodeSubscription(m.Metadata)
-		all[i] = &peer{Subscription: s, version: s.Version,
-			running:    s.Continues != "" && s.Continues == m.MemberID,
-			assignment: Assignment{Layout: s.Layout, Nonce: s.Nonce, Address: s.Address}}
+		p := &peer{Subscription: s, running: s.Continues != "" && s.Continues == m.MemberID,
+			assignment: Assignment{Nonce: s.Nonce, Address: s.Address}}
+		all[i] = p
+		if s.Version != nil {
+			p.assignment.Layout = s.Layout.echo()
+			admitted = append(admitted, p)
+		}
 	}
-	if admitted := admit(all); len(admitted) > 0 {
+	if len(admitted) > 0 {
 		g := newGroup(admitted, l.LagMax)
 		g.assign(l.Standbys)
-		g.reportVersions(all)
+		g.reportVersions()
 	}
 	encoded := make([][]byte, len(all))
 	for i, p := range all {
-		encoded[i] = p.assignment.Encode(p.version.Inputs(p.assignment.Active...))
+		p.assignment.Rejected = len(admitted) < len(all)
+		encoded[i] = p.assignment.Encode(p.Version.Inputs(p.assignment.Active...))
 	}
 	return encoded, nil
 }
@@ -38,39 +45,9 @@ func (l Leader) Distribute(members []gateway.MemberMetadata) ([][]byte, error) {
 // peer is a member as the leader sees it.
 type peer struct {
 	Subscription
-	version    *Version // for a legacy member, that of another member with the same layout
-	running    bool     // it runs its active tasks during the rebalance
-	local      []int    // by task of the group: the member's own index, or none
+	running    bool  // it runs its active tasks during the rebalance
+	local      []int // by task of the group: the member's own index, or none
 	assignment Assignment
-}
-
-// admit returns the members whose topology is known, and defers the others. It defers all members
-// if only legacy members have run so far and no other member has their topology. The new members
-// then stop without affecting the running ones.
-func admit(all []*peer) (admitted []*peer) {
-	described := slices.DeleteFunc(slices.Clone(all), func(p *peer) bool { return p.Version == nil })
-	// A legacy member is taken to be as old as the oldest version that it could be.
-	slices.SortStableFunc(described, func(a, b *peer) int { return b.Version.compare(a.Version) })
-	established := slices.ContainsFunc(described, func(p *peer) bool { return p.Incumbent })
-	for _, p := range all {
-		sameLayout := func(other *peer) bool { return other.Layout == p.Layout }
-		sameTopology := func(other *peer) bool { return other.Layout.Topology == p.Layout.Topology }
-		if p.Version != nil {
-			admitted = append(admitted, p)
-		} else if i := slices.IndexFunc(described, sameLayout); i >= 0 {
-			p.version, admitted = described[i].Version, append(admitted, p)
-		} else if i := slices.IndexFunc(described, sameTopology); i >= 0 {
-			p.assignment.Deferred, p.assignment.Layout = true, described[i].Layout
-		} else if len(described) == 0 || p.Incumbent && !established {
-			for _, other := range all {
-				other.assignment.Deferred, other.assignment.Layout = true, p.Layout
-			}
-			return nil
-		} else {
-			p.assignment.Deferred, p.assignment.Layout = true, described[0].Layout
-		}
-	}
-	return admitted
 }
 
 // group relates the members' task lists to a common one. That list has the subtopologies of the
@@ -86,16 +63,16 @@ type group struct {
 
 func newGroup(peers []*peer, lagMax int64) *group {
 	ranked := slices.Clone(peers)
-	slices.SortStableFunc(ranked, func(a, b *peer) int { return a.version.compare(b.version) })
-	g := &group{peers: peers, reference: ranked[0].version,
+	slices.SortStableFunc(ranked, func(a, b *peer) int { return a.Version.compare(b.Version) })
+	g := &group{peers: peers, reference: ranked[0].Version,
 		holders: map[gateway.TopicPartition][]*peer{}}
 	uses, matches := map[string]int{}, make([][]int, len(ranked))
 	counts := make([]int32, len(g.reference.Subtopologies))
 	for i, p := range ranked {
-		matches[i] = p.version.match(g.reference, uses)
+		matches[i] = p.Version.match(g.reference, uses)
 		for own, sub := range matches[i] {
 			if sub != none {
-				counts[sub] = max(counts[sub], p.version.Subtopologies[own].Tasks)
+				counts[sub] = max(counts[sub], p.Version.Subtopologies[own].Tasks)
 			}
 		}
 	}
@@ -117,7 +94,7 @@ func (g *group) relate(p *peer, matches []int) {
 	p.local = slices.Repeat([]int{none}, len(g.tasks))
 	p.barred = slices.Repeat([]bool{true}, len(g.tasks))
 	index := 0
-	for own, s := range p.version.Subtopologies {
+	for own, s := range p.Version.Subtopologies {
 		for partition := range int(s.Tasks) {
 			if sub := matches[own]; sub != none {
 				t, latest := g.first[sub]+partition, g.reference.Subtopologies[sub]
@@ -128,7 +105,7 @@ func (g *group) relate(p *peer, matches []int) {
 	}
 	for _, r := range p.Replicas {
 		if r.Active && p.running {
-			for _, partition := range p.version.footprint(r.Task) {
+			for _, partition := range p.Version.footprint(r.Task) {
 				g.holders[partition] = append(g.holders[partition], p)
 			}
 		}
@@ -137,7 +114,7 @@ func (g *group) relate(p *peer, matches []int) {
 
 // heldByOther reports whether another member runs a task that overlaps a member's own task.
 func (g *group) heldByOther(p *peer, own int) bool {
-	return slices.ContainsFunc(p.version.footprint(own), func(partition gateway.TopicPartition) bool {
+	return slices.ContainsFunc(p.Version.footprint(own), func(partition gateway.TopicPartition) bool {
 		return slices.ContainsFunc(g.holders[partition], func(holder *peer) bool { return holder != p })
 	})
 }
@@ -210,18 +187,17 @@ func (g *group) unassigned(shares []Share) (names []string) {
 
 // reportVersions tells the members whether the group runs the latest revision. A member that has
 // not read that revision yet does not count as current.
-func (g *group) reportVersions(all []*peer) {
+func (g *group) reportVersions() {
 	superseded := func(p *peer) bool {
-		return p.Version == nil || !p.Version.Current || p.Version.Revision < g.reference.Revision
+		return !p.Version.Current || p.Version.Revision < g.reference.Revision
 	}
-	allCurrent := !slices.ContainsFunc(all, superseded)
-	legacy := slices.ContainsFunc(all, func(p *peer) bool { return p.Version == nil })
-	ordered := !slices.ContainsFunc(all, func(p *peer) bool { return !p.Ordered })
-	for _, p := range all {
-		if a := &p.assignment; p.Version != nil {
-			a.Digest, a.AnyCurrent, a.AllCurrent = p.Version.Digest(), g.reference.Current, allCurrent
-			a.Legacy = legacy
-			a.Ordered = ordered
-		}
+	allCurrent := !slices.ContainsFunc(g.peers, superseded)
+	ordered := !slices.ContainsFunc(g.peers, func(p *peer) bool { return !p.Ordered })
+	for _, p := range g.peers {
+		a := &p.assignment
+		a.Digest = p.Version.Digest()
+		a.AnyCurrent = g.reference.Current
+		a.AllCurrent = allCurrent
+		a.Ordered = ordered
 	}
 }

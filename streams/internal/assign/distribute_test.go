@@ -57,9 +57,6 @@ func distribute(t rapid.TB, standbys int, subscriptions ...Subscription) (all []
 
 func summarize(a Assignment) string {
 	text := fmt.Sprint(a.Active)
-	if a.Deferred {
-		return "deferred to " + a.Layout.Topology + a.Layout.Partitions
-	}
 	if len(a.Warmup) > 0 {
 		text += fmt.Sprint(" warmup ", a.Warmup)
 	}
@@ -74,11 +71,6 @@ func TestDistribute(t *testing.T) {
 	old, latest := version(2, "a/4/old!"), version(2, "a/4/new")
 	evicted := running(latest, 0, 1)
 	evicted.Continues = "an earlier member ID"
-	legacy := func(topology, partitions string, active ...int) Subscription {
-		return Subscription{Member: caughtUp(Share{Active: active})[0], Incumbent: len(active) > 0,
-			Layout: Layout{topology, partitions}}
-	}
-	described := func(s Subscription) Subscription { s.Version = latest; return s }
 	for _, c := range []struct {
 		name    string
 		members members
@@ -106,14 +98,6 @@ func TestDistribute(t *testing.T) {
 				{Member: running(nil, 0).Member, Version: version(2, "b+x/1/d!")}}, "[1]; [0]; []"},
 		{"an evicted member holds nothing",
 			members{evicted, running(latest, 0, 1)}, "[2 3]; [0 1]"},
-		{"a legacy member shares an equal layout, and releases at once",
-			members{legacy("t", "4", 0, 1, 2, 3), described(legacy("t", "4"))}, "[2 3]; [0 1]"},
-		{"a legacy member with other counts is deferred alone",
-			members{legacy("t", "2", 0), described(legacy("t", "4"))}, "deferred to t4; [0 1 2 3]"},
-		{"a running legacy member stops a new topology",
-			members{legacy("t", "4", 0), described(legacy("u", "4"))}, "deferred to t4; deferred to t4"},
-		{"a new legacy member with another topology stops",
-			members{legacy("t", "4"), described(legacy("u", "4", 0))}, "deferred to u4; [0 1 2 3]"},
 	} {
 		var got []string
 		for _, a := range distribute(t, 0, c.members...) {
@@ -122,6 +106,29 @@ func TestDistribute(t *testing.T) {
 		if got := strings.Join(got, "; "); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+func TestLeaderRejectsOnlyRelease03(t *testing.T) {
+	layout := Layout{"t", "4"}
+	release03 := running(nil, 0, 1, 2, 3)
+	release03.Layout = layout
+	release06 := running(version(1, "a/4/a"))
+	release06.Layout = Layout{"t", "4+"}
+	current := running(version(1, "a/4/a"))
+
+	all := distribute(t, 0, release03, release06, current)
+	if a := all[0]; a.Layout == layout || len(a.Active) > 0 {
+		t.Errorf("release 0.3 would continue with %+v", a)
+	}
+	if a := all[1]; a.Layout != layout || len(a.Active) != 2 {
+		t.Errorf("release 0.6 has received %+v, want its layout and 2 tasks", a)
+	}
+	if a := all[2]; !a.Rejected || len(a.Active) != 2 {
+		t.Errorf("the current release has received %+v, want the rejection and 2 tasks", a)
+	}
+	if a := distribute(t, 0, release06, current)[1]; a.Rejected {
+		t.Error("release 0.6 was rejected")
 	}
 }
 
@@ -134,11 +141,10 @@ func TestVersionsAreReported(t *testing.T) {
 		{current, current, true, true},
 		{superseded, current, true, false},
 		{current, stale, true, false},
-		{current, nil, true, false},
 		{stale, superseded, false, false},
 	} {
 		a := distribute(t, 0, running(c.first), running(c.second))[0]
-		if a.AnyCurrent != c.any || a.AllCurrent != c.all || a.Legacy != (c.second == nil) {
+		if a.AnyCurrent != c.any || a.AllCurrent != c.all {
 			t.Errorf("case %d: got %+v", i, a)
 		}
 	}
@@ -146,7 +152,7 @@ func TestVersionsAreReported(t *testing.T) {
 
 func TestSubscriptionNamesEachTopicOnce(t *testing.T) {
 	const topics, nameBytes = 5000, 30
-	s := Subscription{Version: version(1, "a/1/a", "b/1/b"), Layout: Layout{"t", "4"}, Early: true}
+	s := Subscription{Version: version(1, "a/1/a", "b/1/b"), Layout: Layout{"t", "4"}}
 	sub := &s.Version.Subtopologies[0]
 	for i := range topics {
 		sub.Inputs = append(sub.Inputs, Input{fmt.Sprintf("%0*d", nameBytes, i), int32(i % 9)})

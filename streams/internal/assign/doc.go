@@ -13,5 +13,7 @@
 // Members keep running their tasks during a rebalance, so a task moves in two rebalances (KIP-429).
 // While a member reports that it runs a task, no other member receives a task that shares a source
 // or changelog partition with it. Members rely on this to commit before they know their assignment.
-// A legacy leader lacks this rule, so [Subscription].Early makes it assign nothing.
+//
+// Release 0.3 lacks these rules, and is rejected. Releases 0.4 and 0.5 cannot be: their messages
+// equal those of release 0.6, for 0.4 with Config.ArrivalOrder.
 package assign

@@ -19,31 +19,31 @@ const (
 	Protocol     = "odradek-streams-v1"
 )
 
-// earlyMark is appended to Layout.Partitions in an encoded subscription that is Early.
-const earlyMark = "+"
-
-// Layout is a fingerprint of a member's task list. A legacy member, one whose library predates
-// Version, sends nothing else about its topology, and shares work only with equal layouts.
+// Layout is a fingerprint of a task list, which members send up to release 0.6. Such a member
+// accepts only an assignment that repeats it.
 type Layout struct {
-	Topology   string `json:"topology"`   // a hash of each subtopology's inputs and stores
-	Partitions string `json:"partitions"` // a hash of the task counts
+	Topology   string `json:"topology"`
+	Partitions string `json:"partitions"`
+}
+
+// echo returns the layout that its member expects, which lacks a mark that the member has appended.
+func (l Layout) echo() Layout {
+	l.Partitions = strings.TrimSuffix(l.Partitions, "+")
+	return l
 }
 
 // Subscription is the metadata that a member sends to the group leader in JoinGroup. Task indexes
 // in a subscription and in its assignment refer to the member's own task list.
 type Subscription struct {
 	Member
-	Layout  Layout   `json:"layout"`
-	Version *Version `json:"version,omitempty"` // nil for a legacy member
+	Layout  Layout   `json:"layout,omitzero"`
+	Version *Version `json:"version,omitempty"` // nil for a member of release 0.3
 	Address string   `json:"address,omitempty"`
 	// Continues is the member ID under which the member keeps running its active tasks during the
-	// rebalance. It is empty if the member has stopped them, as a legacy member always has.
+	// rebalance. It is empty if the member has stopped them.
 	Continues string `json:"continues,omitempty"`
-	// Early means that the member may commit in the next generation before it has the assignment. It
-	// is encoded as a difference in partition counts, for which a legacy leader defers all members.
-	Early bool `json:"-"`
-	// Incumbent is set if the member has received an assignment before, and therefore runs the group's
-	// topology.
+	// Incumbent is set if the member has received an assignment before. It makes a new leader of
+	// release 0.3, which would give running tasks to other members, assign nothing and exit.
 	Incumbent bool `json:"incumbent,omitempty"`
 	// Ordered means that the member can keep time order across repartition topics, and wants to.
 	Ordered bool `json:"ordered,omitempty"`
@@ -54,27 +54,21 @@ type Subscription struct {
 // Assignment is the data that the group leader sends to a member in SyncGroup.
 type Assignment struct {
 	Share
-	// Layout echoes the subscription, unless the member is deferred. It is then the layout that the
-	// member would need.
-	Layout Layout `json:"layout"`
-	// Deferred means that the member was left out of the assignment, because its layout differs from
-	// that of a legacy member, or because it is a legacy member with an unknown layout.
-	Deferred bool `json:"deferred,omitempty"`
+	Layout Layout `json:"layout,omitzero"`
 	// Nonce and Address echo the subscription. They let a restarted static member detect that the
 	// coordinator returned the assignment from before the restart.
 	Nonce   string  `json:"nonce"`
 	Address string  `json:"address,omitempty"`
 	Owners  []Owner `json:"owners,omitempty"`
-
-	// A legacy leader sets none of the following fields.
-
-	// Digest echoes Version.Digest of the subscription.
+	// Digest echoes Version.Digest of the subscription. A leader of release 0.3 does not set it.
 	Digest string `json:"digest,omitempty"`
 	// AnyCurrent and AllCurrent tell how many members run the latest revision that any has read.
 	AnyCurrent bool `json:"anyCurrent,omitempty"`
 	AllCurrent bool `json:"allCurrent,omitempty"`
-	// Legacy means that the group has a legacy member.
+	// Legacy means that the leader, of release 0.6 or earlier, works with a member of release 0.3.
 	Legacy bool `json:"legacy,omitempty"`
+	// Rejected means that the leader has rejected such a member.
+	Rejected bool `json:"rejected,omitempty"`
 	// Ordered means that all subscriptions are Ordered. A leader of version 0.4 does not set it.
 	Ordered bool `json:"ordered,omitempty"`
 	// Moving means that some tasks are active nowhere until their owners have released them. Every
@@ -97,9 +91,6 @@ func (s Subscription) Encode() []byte {
 	for _, in := range s.Version.allInputs() {
 		topics = append(topics, in.Topic)
 	}
-	if s.Early {
-		s.Layout.Partitions += earlyMark
-	}
 	data, _ := json.Marshal(s) // marshalling strings and numbers cannot fail
 	return (&kmsg.ConsumerMemberMetadata{Topics: topics, UserData: data}).AppendTo(nil)
 }
@@ -120,7 +111,6 @@ func DecodeSubscription(data []byte) (s Subscription, err error) {
 	for i, in := range inputs {
 		in.Topic = envelope.Topics[i]
 	}
-	s.Layout.Partitions, s.Early = strings.CutSuffix(s.Layout.Partitions, earlyMark)
 	return s, nil
 }
 

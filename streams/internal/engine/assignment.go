@@ -26,15 +26,12 @@ func (e *Engine) subscription() assign.Subscription {
 	e.group.joins++
 	s := assign.Subscription{
 		Member: assign.Member{Process: e.config.Process}, Version: e.layout.version,
-		Layout: e.layout.hashes, Address: e.config.Address, Incumbent: e.totals.Rebalances > 0,
+		Address: e.config.Address, Incumbent: e.totals.Rebalances > 0,
 		Nonce:   fmt.Sprintf("%d-%d", e.gateway.Now().UnixNano(), e.group.joins),
 		Ordered: !e.config.ArrivalOrder,
 	}
 	if e.group.valid {
 		s.Continues = e.group.generation.MemberID
-		// A new coordinator that repeats the generation must wait for this member or evict it. At the
-		// rebalance timeout it would keep a static member, with a subscription that lacks recent tasks.
-		s.Early = !e.group.legacy && e.config.ProcessingTimeout > e.config.SessionTimeout
 	}
 	positions := e.positions()
 	for i, id := range e.layout.ids {
@@ -63,9 +60,11 @@ func (e *Engine) applyAssignment(j *join) (err error) {
 	if slices.ContainsFunc(e.running, leaves) {
 		err = e.commit() // no member receives these tasks until this one has rejoined without them
 	}
-	now, legacyLeader := e.gateway.Now(), a.Digest == ""
+	if a.Rejected {
+		e.logger.warnLimited("the leader has rejected a member", "reason", ErrOldRelease)
+	}
+	now := e.gateway.Now()
 	g.generation, g.leader = g.member.Generation()
-	g.legacy = legacyLeader || a.Legacy
 	g.valid, g.rejoin, g.retry = true, j.stale || a.Moving, 0
 	g.assignedAt, g.joinAt = now, now.Add(followUpDelay)
 	if g.moving && a.Moving && !j.releases() {
@@ -75,7 +74,7 @@ func (e *Engine) applyAssignment(j *join) (err error) {
 	e.totals.Rebalances++
 	err = errors.Join(err, e.setRoles(share))
 	// The leader's verdict on the versions says nothing about a revision that was read after the join.
-	unknown := legacyLeader || j.layout != l
+	unknown := j.layout != l
 	e.onAssigned(peers{anyCurrent: a.AnyCurrent || unknown, allCurrent: a.AllCurrent && !unknown})
 	return err
 }

@@ -23,8 +23,6 @@ func TestAssignments(t *testing.T) {
 	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"a distant owner":                 distantOwner,
-		"an unexpected legacy leader":     unexpectedLegacyLeader,
-		"a short processing timeout":      shortProcessingTimeout,
 		"a revoked task at least once":    revokedAtLeastOnce,
 		"a deployment during a join":      deploymentDuringJoin,
 		"a superseded task":               supersededTask,
@@ -74,59 +72,20 @@ func (slowJoins) OnBrokerRead(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.
 
 // distantOwner moves tasks from a member that is always the last to ask for its assignment.
 func distantOwner(f *fixture) {
-	f.newLeader(bystander(), assign.Leader{}.Distribute).serve()
+	f.newPeer(bystander(), assign.Leader{}.Distribute).serve()
 	far := f.start(wordCount(), streams.Config{ClientOptions: []kgo.Opt{kgo.WithHooks(slowJoins{})}})
 	far.awaitTasks(4, 0)
 	f.start(wordCount(), streams.Config{}).awaitTasks(2, 0)
 	far.awaitTasks(2, 0)
 }
 
-// unexpectedLegacyLeader lets a legacy member lead a generation in which an instance already
-// commits, as after a change of coordinator. That leader must not be able to assign tasks.
-func unexpectedLegacyLeader(f *fixture) {
-	var replaced atomic.Bool
-	legacy := legacyLeader(func() assign.Assignment {
-		return assign.Assignment{Share: assign.Share{Active: []int{0, 1, 2, 3}},
-			Layout: legacyWordCount()}
-	})
-	leader := f.newLeader(bystander(), func(members []gateway.MemberMetadata) ([][]byte, error) {
-		if replaced.Load() {
-			return legacy(members)
-		}
-		return assign.Leader{}.Distribute(members)
-	})
-	in := f.start(wordCount(), streams.Config{})
-	leader.admit()
-	in.awaitTasks(4, 0)
-	replaced.Store(true)
-	leader.startJoin()
-	leader.finishJoin()
-	leader.serve()
-	in.awaitLog("the instances disagree")
-	f.write(10)
-	f.expectCounts()
-}
-
-// shortProcessingTimeout checks that a member that the coordinator could keep without a new
-// subscription waits for each assignment.
-func shortProcessingTimeout(f *fixture) {
-	var early atomic.Bool
-	f.newLeader(bystander(), editing(func(s assign.Subscription, _ *assign.Assignment) {
-		early.CompareAndSwap(false, s.Early)
-	})).serve()
-	config := streams.Config{ProcessingTimeout: waitMax}
-	f.start(wordCount(), config).awaitTasks(4, 0)
-	if f.start(wordCount(), config).awaitTasks(2, 0); early.Load() {
-		f.Error("a member would have committed before its assignment")
-	}
-}
-
-// revokedAtLeastOnce has a legacy leader take all tasks while a handler runs.
+// revokedAtLeastOnce sends an unusable assignment while a handler runs. With a processing timeout
+// below the session timeout, an instance must wait for the assignment before it commits.
 func revokedAtLeastOnce(f *fixture) {
 	var revoke, revoked, handling atomic.Bool
-	leader := f.newLeader(bystander(), editing(func(_ assign.Subscription, a *assign.Assignment) {
-		if a.Digest = ""; revoke.Load() {
-			a.Share, a.Moving = assign.Share{}, false
+	leader := f.newPeer(bystander(), editing(func(_ assign.Subscription, a *assign.Assignment) {
+		if revoke.Load() {
+			a.Legacy = true
 			revoked.Store(true)
 		}
 	}))
@@ -136,7 +95,8 @@ func revokedAtLeastOnce(f *fixture) {
 		wait.Until(f.Context(), time.Millisecond, revoked.Load)
 		return strings.Fields(line)
 	}).GroupByKey().Count("counts")
-	config := streams.Config{AtLeastOnce: true, CommitInterval: time.Millisecond}
+	config := streams.Config{AtLeastOnce: true, CommitInterval: time.Millisecond,
+		ProcessingTimeout: waitMax}
 	in := f.start(t, config)
 	leader.admit()
 	in.awaitTasks(2, 0)
@@ -146,7 +106,7 @@ func revokedAtLeastOnce(f *fixture) {
 	f.write(1)
 	f.await("the handler", handling.Load)
 	leader.serve()
-	in.awaitTasks(0, 0)
+	in.awaitLog(engine.ErrOldRelease.Error())
 	ends, err := f.admin.ListEndOffsets(f.Context(), changelogTopic)
 	suite.NoError(f, err)
 	if n := ends[changelogTopic][0].Offset + ends[changelogTopic][1].Offset; n != 0 {
@@ -157,7 +117,7 @@ func revokedAtLeastOnce(f *fixture) {
 // deploymentDuringJoin tells an instance that all members are current after it has read a later
 // revision. It must not delete the store that this revision discards.
 func deploymentDuringJoin(f *fixture) {
-	leader := f.newLeader(bystander(), editing(func(s assign.Subscription, a *assign.Assignment) {
+	leader := f.newPeer(bystander(), editing(func(s assign.Subscription, a *assign.Assignment) {
 		a.AllCurrent = s.Address == "old" && s.Version.Current
 	}))
 	s := steppedEngine{config: engine.Config{Address: "old"}}
@@ -183,7 +143,7 @@ func deploymentDuringJoin(f *fixture) {
 // supersededTask offers an old version a task that a later one has run.
 func supersededTask(f *fixture) {
 	var offered atomic.Bool
-	f.newLeader(bystander(), editing(func(s assign.Subscription, a *assign.Assignment) {
+	f.newPeer(bystander(), editing(func(s assign.Subscription, a *assign.Assignment) {
 		if s.Incumbent && len(a.Unassigned) > 0 && !offered.Swap(true) {
 			a.Active, a.Unassigned = []int{0, 1}, nil
 		}

@@ -16,9 +16,6 @@ import (
 	"odradek/streams"
 )
 
-// This file needs no other, and only the API of release 0.4. To compare with that release, copy it
-// to a new directory there.
-
 const backlogKeys = 10_000
 
 // BenchmarkBacklog measures the time from an application's first record until it has committed a

@@ -20,11 +20,9 @@ const (
 	reclaimsMax, reclaimSessions = 2, 3
 )
 
-// ErrTopologyConflict stops an instance whose topology differs from that of a legacy member.
-const ErrTopologyConflict gateway.PermanentError = "instances with an older version of the " +
-	"streams library run a topology with different source topics or stores, or with another order " +
-	"of them; upgrade the library on all instances before you change the topology, or stop all " +
-	"instances first"
+// ErrOldRelease means that the group has a member whose library is too old to work with.
+const ErrOldRelease gateway.PermanentError = "an instance runs release 0.3 of the streams " +
+	"library; upgrade all instances to 0.6 first, or stop all of them and then start this release"
 
 // membership is the engine's state in its group.
 type membership struct {
@@ -46,7 +44,6 @@ type membership struct {
 	// These fields describe the last assignment.
 	assignedAt time.Time
 	owners     []assign.Owner
-	legacy     bool // the group has a legacy member
 	ordered    bool // all members keep time order across repartition topics
 	moving     bool // tasks are between two owners
 	unassigned []string
@@ -59,6 +56,7 @@ type membership struct {
 type join struct {
 	sent    assign.Subscription
 	layout  *layout // the layout that the task indexes of sent and assignment refer to
+	early   bool    // the member may commit in the next generation before it has the assignment
 	stale   bool    // sent is out of date, so another join must follow
 	entered bool    // the coordinator has started the next generation
 
@@ -71,14 +69,15 @@ type join struct {
 // restarted static member can receive the assignment of its predecessor.
 func (j *join) usable() bool {
 	a, s := &j.assignment, &j.sent
-	return j.done && j.err == nil && !a.Deferred && a.Layout == s.Layout && a.Address == s.Address &&
-		(a.Nonce == s.Nonce || a.Digest == s.Version.Digest())
+	if !j.done || j.err != nil || a.Digest == "" || a.Legacy {
+		return false
+	}
+	return a.Address == s.Address && (a.Nonce == s.Nonce || a.Digest == s.Version.Digest())
 }
 
-// mayRevoke reports whether a join is in progress in which a legacy leader can give a running task
-// to another member. That is also assumed unless ProcessingTimeout exceeds SessionTimeout. With
-// AtLeastOnce, tasks keep running during such a join, but commit only after it.
-func (j *join) mayRevoke() bool { return j != nil && !j.done && !j.sent.Early }
+// mayRevoke reports whether a join is in progress in which another member may receive a running
+// task. With AtLeastOnce, tasks keep running during such a join, but commit only after it.
+func (j *join) mayRevoke() bool { return j != nil && !j.done && !j.early }
 
 func (e *Engine) newMember() error {
 	c := &e.config
@@ -129,7 +128,10 @@ func (e *Engine) advanceGroup(timeout time.Duration) error {
 		if mayWait && e.gateway.Now().Before(g.joinAt) {
 			return nil
 		}
-		g.join = &join{sent: e.subscription(), layout: e.layout}
+		// A new coordinator that repeats the generation must wait for this member or evict it. At the
+		// rebalance timeout it would keep a static member, with a subscription that lacks recent tasks.
+		early := g.valid && e.config.ProcessingTimeout > e.config.SessionTimeout
+		g.join = &join{sent: e.subscription(), layout: e.layout, early: early}
 		g.member.StartJoin(g.join.sent.Encode())
 		e.publish()
 	}
@@ -179,13 +181,11 @@ func (e *Engine) followGeneration() {
 	switch {
 	case next.MemberID != g.generation.MemberID || next.ID != g.generation.ID+1:
 		g.valid = false
-	case leader == g.leader && j.sent.Early:
+	case leader == g.leader && j.early:
 		// This leader gives no other member a task that the subscription lists as running. Not waiting
-		// for the assignment matters if the leader has crashed. A new coordinator can repeat a
-		// generation that had no assignment yet; if a legacy member leads that one, it assigns nothing.
+		// for the assignment matters if the leader has crashed.
 		g.generation = next
-	case j.usable() && (j.assignment.Digest != "" || !j.releases()):
-		// A legacy leader, which sends no digest, moves a task in a single rebalance.
+	case j.usable():
 		g.generation, g.leader = next, leader
 	case j.done:
 		g.valid = false
@@ -228,15 +228,12 @@ func (e *Engine) finishJoin() error {
 	switch a := j.assignment; {
 	case a.Nonce != j.sent.Nonce:
 		return nil // a stale assignment from before this instance restarted; join again
-	case a.Layout.Topology != j.sent.Layout.Topology:
-		return fmt.Errorf("join group %s: %w", e.config.Graph.Application, ErrTopologyConflict)
+	case a.Digest == "" && !j.sent.Incumbent:
+		// The old instance has just computed this assignment, so it is alive.
+		return fmt.Errorf("join group %s: %w", e.config.Graph.Application, ErrOldRelease)
 	}
-	// A legacy leader defers the whole group while the members' partition counts differ, or while a
-	// member with another topology is about to stop.
-	if err := e.checkTopics(); err != nil {
-		return err
-	}
-	return errors.New("the instances disagree about the topology or its partition counts")
+	// The old instance is about to exit, or it may have crashed. Hiding the type makes this one retry.
+	return errors.New(ErrOldRelease.Error())
 }
 
 // reclaimInstanceID rejoins as a new member after FENCED_INSTANCE_ID. That error does not prove

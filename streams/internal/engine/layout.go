@@ -3,7 +3,6 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"slices"
 
 	"odradek/client/gateway"
@@ -27,13 +26,12 @@ type layout struct {
 	graph   *graph.Graph
 	ids     []TaskID // this member's group messages identify a task by its index here
 	version *assign.Version
-	hashes  assign.Layout
 	loops   []string // see graph.Loops
 }
 
 // newLayout lists the tasks of g, and describes them for the group leader.
 func newLayout(g *graph.Graph, set *topics.Set) *layout {
-	l := &layout{Set: set, graph: g, loops: g.Loops(), hashes: legacyHashes(g, set.Partitions),
+	l := &layout{Set: set, graph: g, loops: g.Loops(),
 		version: &assign.Version{Revision: set.Version.Revision, Current: set.Version.Current}}
 	for _, sub := range g.Subtopologies {
 		identity := set.Version.Subtopologies[sub.ID]
@@ -51,25 +49,6 @@ func newLayout(g *graph.Graph, set *topics.Set) *layout {
 		l.version.Subtopologies = append(l.version.Subtopologies, s)
 	}
 	return l
-}
-
-// legacyHashes returns the hashes by which legacy members compare layouts. They must never change.
-func legacyHashes(g *graph.Graph, counts graph.Partitions) assign.Layout {
-	topology, partitions := fnv.New64a(), fnv.New64a()
-	for _, sub := range g.Subtopologies {
-		var names []string
-		for _, t := range sub.Sources {
-			names = append(names, t.Name)
-		}
-		for _, s := range sub.Stores {
-			names = append(names, s.Changelog)
-		}
-		slices.Sort(names)
-		fmt.Fprintln(topology, names)
-		fmt.Fprintln(partitions, counts.Tasks(sub))
-	}
-	return assign.Layout{Topology: fmt.Sprintf("%x", topology.Sum64()),
-		Partitions: fmt.Sprintf("%x", partitions.Sum64())}
 }
 
 // inputs returns the sorted partitions that a task reads.

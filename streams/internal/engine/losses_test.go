@@ -39,10 +39,10 @@ func (c *restoredCluster) restart() {
 func lostPartitions(f *fixture) {
 	c := newRestoredCluster(f)
 	for topic, text := range map[string]string{
-		changelogTopic:   "its store may lack updates",
-		repartition: "unprocessed records may be lost",
-		"lines":     "may include lost input",
-		"counts":    "results may be lost",
+		changelogTopic: "its store may lack updates",
+		repartition:    "unprocessed records may be lost",
+		"lines":        "may include lost input",
+		"counts":       "results may be lost",
 	} {
 		c.loseTails(topic, 0)
 		c.acceptStop(text)

@@ -1,8 +1,6 @@
 package engine_test
 
 import (
-	"encoding/json"
-	"errors"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -11,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/client/gateway"
 	"odradek/client/gateway/franz"
@@ -19,19 +16,16 @@ import (
 	"odradek/netio/wait"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
-	"odradek/streams/internal/engine"
 )
 
 func TestRebalances(t *testing.T) {
 	atLeastOnce := streams.Config{AtLeastOnce: true}
 	scenarios(t, map[string]func(*fixture){
-		"a slow member":                  func(f *fixture) { slowMember(f, streams.Config{}) },
-		"a slow member at least once":    func(f *fixture) { slowMember(f, atLeastOnce) },
-		"a hung leader":                  func(f *fixture) { hungLeader(f, streams.Config{}) },
-		"a hung leader at least once":    func(f *fixture) { hungLeader(f, atLeastOnce) },
-		"reordered pipelines":            reorderedPipelines,
-		"a legacy leader revokes a task": legacyLeaderRevokes,
-		"a legacy topology conflicts":    legacyTopologyConflicts,
+		"a slow member":               func(f *fixture) { slowMember(f, streams.Config{}) },
+		"a slow member at least once": func(f *fixture) { slowMember(f, atLeastOnce) },
+		"a hung leader":               func(f *fixture) { hungLeader(f, streams.Config{}) },
+		"a hung leader at least once": func(f *fixture) { hungLeader(f, atLeastOnce) },
+		"reordered pipelines":         reorderedPipelines,
 	})
 }
 
@@ -42,8 +36,8 @@ type peer struct {
 	subscription assign.Subscription
 }
 
-// newLeader returns a peer that has joined first, and therefore leads the group.
-func (f *fixture) newLeader(
+// newPeer returns a peer that has joined. It leads the group if it has joined first.
+func (f *fixture) newPeer(
 	s assign.Subscription, distribute func([]gateway.MemberMetadata) ([][]byte, error),
 ) *peer {
 	g, err := franz.New(
@@ -91,7 +85,7 @@ func bystander() assign.Subscription {
 }
 
 func slowMember(f *fixture, config streams.Config) {
-	slow := f.newLeader(bystander(), assign.Leader{}.Distribute)
+	slow := f.newPeer(bystander(), assign.Leader{}.Distribute)
 	a := f.start(wordCount(), config)
 	slow.admit()
 	a.awaitTasks(4, 0)
@@ -123,7 +117,7 @@ func hungLeader(f *fixture, config streams.Config) {
 	var hang, hung, handling atomic.Bool
 	resume := make(chan bool, 1)
 	defer close(resume)
-	leader := f.newLeader(bystander(), func(members []gateway.MemberMetadata) ([][]byte, error) {
+	leader := f.newPeer(bystander(), func(members []gateway.MemberMetadata) ([][]byte, error) {
 		if hang.Load() {
 			hung.Store(true)
 			<-resume
@@ -193,76 +187,4 @@ func reorderedPipelines(f *fixture) {
 	}
 	a.stop()
 	write()
-}
-
-// legacyLeader returns an assignor that gives every member the same assignment, as far as a legacy
-// leader knows its fields.
-func legacyLeader(
-	next func() assign.Assignment,
-) func([]gateway.MemberMetadata) ([][]byte, error) {
-	return func(members []gateway.MemberMetadata) (encoded [][]byte, _ error) {
-		for _, m := range members {
-			var envelope kmsg.ConsumerMemberMetadata
-			var s assign.Subscription
-			err := errors.Join(envelope.ReadFrom(m.Metadata), json.Unmarshal(envelope.UserData, &s))
-			if err != nil {
-				return nil, err
-			}
-			a := next()
-			a.Nonce, a.Deferred = s.Nonce, s.Layout != a.Layout
-			encoded = append(encoded, a.Encode(nil))
-		}
-		return encoded, nil
-	}
-}
-
-// legacyWordCount returns the hashes that the first release computes for wordCount.
-func legacyWordCount() assign.Layout {
-	return assign.Layout{Topology: "731cf78fe7cc996", Partitions: "e3df420b17c54045"}
-}
-
-// legacyLeaderRevokes takes the tasks that read "lines" while they have uncommitted work.
-func legacyLeaderRevokes(f *fixture) {
-	var revoke, entered atomic.Bool
-	processed := make(chan bool, 2) // the task runs again after the leader has left
-	leader := f.newLeader(assign.Subscription{}, legacyLeader(func() assign.Assignment {
-		share := assign.Share{Active: []int{0, 1, 2, 3}}
-		if revoke.Load() {
-			if share.Active = share.Active[2:]; !entered.Swap(true) {
-				select {
-				case <-processed:
-				case <-f.Context().Done():
-				}
-			}
-		}
-		return assign.Assignment{Share: share, Layout: legacyWordCount()}
-	}))
-	in := f.start(wordCountWith(func(line string) []string {
-		processed <- true
-		return strings.Fields(line)
-	}), streams.Config{})
-	leader.admit()
-	in.awaitTasks(4, 0)
-	revoke.Store(true)
-	leader.startJoin()
-	f.await("the next generation", entered.Load)
-	f.write(10)
-	leader.finishJoin()
-	in.awaitTasks(2, 0)
-	if n := in.Metrics().Processed; n != 0 {
-		f.Fatalf("the former owner committed %d records", n)
-	}
-	leader.Leave()
-	f.expectCounts()
-}
-
-func legacyTopologyConflicts(f *fixture) {
-	legacy := assign.Subscription{Layout: assign.Layout{Topology: "another"}, Incumbent: true}
-	leader := f.newLeader(legacy,
-		legacyLeader(func() assign.Assignment { return assign.Assignment{Layout: legacy.Layout} }))
-	in := f.start(wordCount(), streams.Config{})
-	leader.admit()
-	if err := in.wait(); !errors.Is(err, engine.ErrTopologyConflict) {
-		f.Errorf("Run returned %v", err)
-	}
 }

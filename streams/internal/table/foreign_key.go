@@ -26,8 +26,8 @@ import (
 // the key. The results converge, because all responses for one foreign key come from one task, in
 // order, and because every change of a left row gets a response of its own.
 //
-// Right tasks return hashes without interpreting them, so those of the first release serve
-// confirmations too. Subscriptions keep the hash of the value, as its left tasks accept no other.
+// The subscription is then renewed with the hash of the value, because the response to a
+// confirmation is dropped if it leaves the result unchanged.
 type ForeignKeyJoin[K, L, F, R, Out any] struct {
 	Left       Table[K, L]
 	Right      Table[F, R]

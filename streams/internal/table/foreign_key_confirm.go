@@ -24,8 +24,8 @@ func (h valueHash) IsConfirmation() bool {
 	return string(h[:len(confirmationMark)]) == confirmationMark
 }
 
-// A response has its marks in place of the partition, which left tasks do not read, because the
-// first release rejects unknown flags. Its own responses have no marks.
+// A response has its marks in place of the partition, which left tasks do not read. Those that
+// release 0.3 has left in the topic have no marks.
 //
 //	| 0 | immediate: 1 | has digest: 1 | digest of the foreign key: 29 |
 const (

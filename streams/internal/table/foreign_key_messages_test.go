@@ -3,8 +3,6 @@ package table
 import (
 	"bytes"
 	"testing"
-
-	"odradek/streams/internal/store"
 )
 
 func FuzzForeignKeyMessagesRoundTrip(f *testing.F) {
@@ -21,19 +19,4 @@ func FuzzForeignKeyMessagesRoundTrip(f *testing.F) {
 			t.Errorf("response %x encodes as %x", data, r.Append(nil))
 		}
 	})
-}
-
-// The first release may take over the left task at any time, and discards confirmations.
-func TestForeignKeyJoinKeepsASubscriptionDuringItsConfirmation(t *testing.T) {
-	subscriptions, want := subscriptionIndex{Store: store.NewMemory(store.Options{})},
-		valueHashOf([]byte("row"))
-	for _, hash := range []valueHash{want, confirmationOf([]byte("a"))} {
-		subscriptions.Apply([]byte("a"), foreignRequest{
-			foreignSubscriber: foreignSubscriber{Hash: hash}, Action: actionSubscribe}, 0)
-	}
-	var got valueHash
-	err := subscriptions.Each([]byte("a"), func(_ []byte, s foreignSubscriber) { got = s.Hash })
-	if err != nil || got != want {
-		t.Errorf("the subscription has the hash %x, %v; want %x", got, err, want)
-	}
 }

@@ -16,14 +16,8 @@ type subscriptionIndex struct {
 }
 
 // Apply adds the request's subscription for actionSubscribe, and removes it for actionUnsubscribe.
-// A confirmation replaces no subscription, because the first release would discard its responses.
 func (s *subscriptionIndex) Apply(foreignKey []byte, r foreignRequest, timestamp int64) {
 	s.key = append(appendSubscriptionPrefix(s.key[:0], foreignKey, 0), r.PrimaryKey...)
-	if r.Hash.IsConfirmation() {
-		if _, _, found := s.Store.Get(s.key); found {
-			return
-		}
-	}
 	switch {
 	case r.Action&actionSubscribe != 0:
 		s.value = appendHeader(s.value[:0], 0, r.foreignSubscriber)

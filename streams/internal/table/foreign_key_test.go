@@ -150,7 +150,6 @@ func TestForeignKeyJoinConfirmsARowOnceAfterItsEncodingChanges(t *testing.T) {
 	if len(sent) != 3 {
 		t.Fatalf("%d requests, want a subscription, a confirmation and a renewal", len(sent))
 	}
-	// The first release accepts only responses with this hash.
 	renewal, err := table.ParseForeignRequest([]byte(*sent[2]))
 	if want := table.ValueHashOf([]byte("a1#2")); err != nil || renewal.Hash != want {
 		t.Errorf("the subscription has the hash %x, %v; want %x", renewal.Hash, err, want)

@@ -1,8 +1,8 @@
 package window
 
 // The grace may differ from one step to the next, because a task moves between deployments. So an
-// operator stores what has closed. The first release does not, but it preserves the unused fields
-// of progress and unknown keys. What it has closed is inferred from its watermarks.
+// operator stores what has closed. A store that release 0.3 wrote last lacks that, or has it from
+// an earlier step. What that release has closed is inferred from its watermarks.
 
 // beginAggregation starts a step, and sets a.open.
 func (a *Aggregation) beginAggregation(time int64) error {
@@ -17,7 +17,7 @@ func (a *Aggregation) beginAggregation(time int64) error {
 }
 
 // keepClosed records a.open in progress. It adds copies of the watermarks, by which
-// beginAggregation detects that the first release has run since.
+// beginAggregation detects that release 0.3 wrote the store last.
 func (a *Aggregation) keepClosed() {
 	a.stored, a.trigger, a.expired[1] = [2]int64{a.open, a.observed}, a.due, a.expired[0]
 }
