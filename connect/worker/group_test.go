@@ -123,7 +123,7 @@ func resize(s *herder.Store, tasks int) error {
 }
 
 func TestEarlierTasksAreFenced(t *testing.T) {
-	noWrites := func(herder.Spec) ([]herder.Write, error) { return nil, nil }
+	noWrites := func(herder.Spec) (herder.OffsetChange, error) { return herder.OffsetChange{}, nil }
 	for name, c := range map[string]struct {
 		change func(*herder.Store) error
 		tasks  int
@@ -133,7 +133,7 @@ func TestEarlierTasksAreFenced(t *testing.T) {
 			return errors.Join(s.Delete("in"), resize(s, 1))
 		}, 1},
 		"offsets": {func(s *herder.Store) error {
-			return errors.Join(s.SetState("in", control.Stopped), s.ChangeOffsets("in", false, noWrites))
+			return errors.Join(s.SetState("in", control.Stopped), s.ChangeOffsets("in", noWrites))
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

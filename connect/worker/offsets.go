@@ -73,20 +73,28 @@ func (o operations) changeOffsets(
 		if err != nil {
 			return err
 		}
-		// A source without a ledger has only its active topics to accept a recreated one with.
-		current, err := o.parse(found.Config)
-		discard := reset || err == nil && current.ChecksOutput()
-		return c.store.ChangeOffsets(name, discard, func(spec herder.Spec) ([]herder.Write, error) {
+		return c.store.ChangeOffsets(name, func(spec herder.Spec) (herder.OffsetChange, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
-				return nil, err
+				return herder.OffsetChange{}, err
 			}
-			if spec.Source {
-				return o.sourceOffsetWrites(c, p, changes)
-			}
-			return nil, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
+			return o.prepareChange(ctx, c, p, spec.Source, p.Group(name), changes)
 		})
 	})
+}
+
+// prepareChange returns the records that change a source's offsets. It changes those of a sink's
+// group at once.
+func (w *Worker) prepareChange(
+	ctx context.Context, c *cluster, p parsed, source bool, group string, changes []control.Offset,
+) (change herder.OffsetChange, err error) {
+	// A source without a ledger has only its active topics to accept a recreated one with.
+	change.ResetTopics = changes == nil || p.ChecksOutput()
+	if !source {
+		return change, w.changeSinkOffsets(ctx, c, p, group, changes)
+	}
+	change.Writes, err = w.sourceOffsetWrites(c, p, changes)
+	return change, err
 }
 
 // claimStopped takes a stopped connector over, so that a change applies to the offsets that are

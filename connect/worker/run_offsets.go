@@ -63,12 +63,8 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 		return err
 	}
 	defer c.close()
-	discard := changes == nil || t.ChecksOutput()
-	return c.store.ChangeOffsets(t.Name, discard, func(herder.Spec) ([]herder.Write, error) {
-		if t.stored.Source {
-			return t.worker.sourceOffsetWrites(c, t.parsed, changes)
-		}
-		return nil, t.worker.changeSinkOffsets(ctx, c, t.parsed, t.sinkGroup(), changes)
+	return c.store.ChangeOffsets(t.Name, func(herder.Spec) (herder.OffsetChange, error) {
+		return t.worker.prepareChange(ctx, c, t.parsed, t.stored.Source, t.sinkGroup(), changes)
 	})
 }
 

@@ -24,7 +24,8 @@ const (
 	probesPerSession = 3
 )
 
-// group is a worker's membership. Each member's assignment is the list of all members.
+// group is a worker's membership. Each member's assignment is the list of all members. All releases
+// send the same messages, so a worker cannot reject one that is too old.
 type group struct {
 	name       string
 	member     gateway.Member // nil if Config.Only is set

@@ -169,13 +169,17 @@ type Write struct {
 	Record    gateway.Record
 }
 
-// ChangeOffsets fences the tasks of a stopped connector and then calls prepare. The records that
-// prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
-// With forget, it also empties the list of active topics, so that a sink's missing offsets are not
-// taken for expired ones, and a source accepts recreated topics.
-func (s *Store) ChangeOffsets(
-	name string, discard bool, prepare func(Spec) ([]Write, error),
-) error {
+// OffsetChange is what ChangeOffsets commits.
+type OffsetChange struct {
+	Writes []Write
+	// ResetTopics empties the list of active topics, so that a sink's missing offsets are not taken
+	// for expired ones, and a source accepts recreated topics.
+	ResetTopics bool
+}
+
+// ChangeOffsets fences the tasks of a stopped connector and then calls prepare. The change that
+// prepare returns commits atomically, and only if the connector has remained stopped and unchanged.
+func (s *Store) ChangeOffsets(name string, prepare func(Spec) (OffsetChange, error)) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
 	}
@@ -196,7 +200,7 @@ func (s *Store) ChangeOffsets(
 	if err := s.retry(s.view.identify); err != nil {
 		return err
 	}
-	writes, err := prepare(stopped.Spec)
+	change, err := prepare(stopped.Spec)
 	if err != nil {
 		return err
 	}
@@ -206,11 +210,11 @@ func (s *Store) ChangeOffsets(
 				"the request; stop it, check its offsets and retry", name)
 		}
 		c.Unfenced, c.OffsetTopic = 0, identity{}
-		if discard {
+		if change.ResetTopics {
 			c.TopicsEpoch = epoch
 		}
 		return nil
-	}, writes)
+	}, change.Writes)
 }
 
 // update applies change to one connector, and commits the result atomically with the records in

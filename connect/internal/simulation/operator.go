@@ -171,19 +171,19 @@ func (o *operator) seek(shard int) {
 	if o.random.OneIn(4) {
 		change.to, offset.Offset = 0, nil
 	}
-	prepare := func(herder.Spec) ([]herder.Write, error) {
+	prepare := func(herder.Spec) (herder.OffsetChange, error) {
 		stored, err := offsets.ReadFinal(o.gateway, o.layout.OffsetTopic, sourceName, time.Second)
 		if err != nil {
-			return nil, err
+			return herder.OffsetChange{}, err
 		}
 		if change.from < 0 { // read it only once: a retry may find the new offset already stored
 			change.from = storedPosition(stored.All(), shard)
 		}
 		to, record, err := stored.Encode(offset)
 		record.Timestamp = o.gateway.Now().UnixMilli()
-		return []herder.Write{{Partition: to, Record: record}}, err
+		return herder.OffsetChange{Writes: []herder.Write{{Partition: to, Record: record}}}, err
 	}
 	o.request("seek", sourceName,
-		func() error { return o.store.ChangeOffsets(sourceName, false, prepare) })
+		func() error { return o.store.ChangeOffsets(sourceName, prepare) })
 	o.origin.seeks[shard] = append(o.origin.seeks[shard], change)
 }
