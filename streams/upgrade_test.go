@@ -21,12 +21,14 @@ import (
 )
 
 // Applications continue with their state when the library is upgraded or downgraded. `make upgrade`
-// runs this test, with the source of the last release in RELEASED_TREE.
+// runs this test, with the source of a release in RELEASED_TREE. STOP_ALL is set for a release that
+// supports neither a rolling upgrade nor a downgrade.
 func TestUpgrade(t *testing.T) {
 	tree := os.Getenv("RELEASED_TREE")
 	if tree == "" {
 		t.Skip("RELEASED_TREE is not set; run make upgrade")
 	}
+	stopAll := os.Getenv("STOP_ALL") != ""
 	released, current := buildUpgradeProgram(t, tree), buildUpgradeProgram(t, "..")
 	for name, c := range map[string]struct{ kill, keepDir, coupons bool }{
 		"stopped":                   {keepDir: true},
@@ -45,28 +47,33 @@ func TestUpgrade(t *testing.T) {
 				return u.start(program, dir, coupons)
 			}
 			p := replace(u.start(released, dir, false), current, c.coupons)
-			if !c.coupons { // the release cannot change the fields
+			if !c.coupons && !stopAll { // the release cannot change the fields
 				p = replace(p, released, false)
 			}
 			u.finish(p)
 		})
 	}
-	// The member that stays is the group's leader.
-	t.Run("rolling", func(t *testing.T) {
+	t.Run("two instances", func(t *testing.T) {
 		u, dirs := newUpgrade(t), []string{t.TempDir(), t.TempDir()}
 		var members []*process.Process
 		for _, dir := range dirs {
 			members = append(members, u.start(released, dir, false))
 		}
+		if stopAll {
+			u.stop(members[0], false)
+			u.stop(members[1], true)
+			u.finish(u.start(current, dirs[0], false), u.start(current, dirs[1], false))
+			return
+		}
+		// The member that stays is the group's leader.
 		for i, program := range []string{current, current, released, released} {
 			u.stop(members[i%2], false)
 			members[i%2] = u.start(program, dirs[i%2], false)
 		}
 		u.finish(members...)
 	})
-	// Only release 0.4 has to wait. Release 0.3 has no manifest, so a downgrade must pass through 0.4.
-	if os.Getenv("RELEASED") == "0ba547a1" {
-		t.Run("reordered", func(t *testing.T) { newUpgrade(t).downgradeReordered(released, current) })
+	if os.Getenv("RELEASED") == "9c6af99" { // no later release can be told from 0.6
+		t.Run("rejected", func(t *testing.T) { newUpgrade(t).rejectMixedGroup(released, current) })
 	}
 }
 
@@ -76,33 +83,32 @@ func releaseHasRelays() bool {
 	return !slices.Contains([]string{"9c6af99", "0ba547a1"}, os.Getenv("RELEASED"))
 }
 
-// downgradeReordered gives the release tasks that have processed records beyond their committed
-// offsets. It must wait if it is alone, and otherwise receive them in offset order.
-func (u *upgrade) downgradeReordered(released, current string) {
-	var records []*kgo.Record
-	for i := range 2000 {
-		key := fmt.Sprint(i)
-		records = append(records, &kgo.Record{Topic: "backlog", Key: []byte(key), Value: []byte(key),
-			Timestamp: u.epoch.Add(time.Duration(i) * time.Second)})
-		u.want["slow/"+key] = []string{key}
+// rejectMixedGroup lets each program join a group that the other one leads. The leader continues.
+func (u *upgrade) rejectMixedGroup(released, current string) {
+	const step = "upgrade all instances to 0.6 first"
+	joinAndFail := func(program string) (log string) {
+		p := u.launch(program, u.t.TempDir(), false)
+		suite.Await(u.t, upgradeTimeout, "the instance to exit", func() bool { return p.Err() != nil })
+		if p.State().Success() {
+			u.t.Error("the rejected instance has exited without an error")
+		}
+		u.stop(p, true)
+		return p.Log()
 	}
-	suite.NoError(u.t, u.client.ProduceSync(u.t.Context(), records...).FirstErr())
-	runCurrent := func() *process.Process {
-		p := u.launch(current, u.t.TempDir(), false)
-		target := len(u.got) + 100
-		suite.Await(u.t, upgradeTimeout, "output", func() bool {
-			u.poll()
-			return len(u.got) >= target
-		})
-		return p
+	leader := u.start(released, u.t.TempDir(), false)
+	if !strings.Contains(joinAndFail(current), step) {
+		u.t.Error("the new instance does not name the upgrade step")
 	}
-	u.stop(runCurrent(), false)
-	alone := u.launch(released, u.t.TempDir(), false)
-	suite.Await(u.t, upgradeTimeout, "the release to wait", func() bool {
-		return strings.Contains(alone.Log(), "manifest or topics have changed")
-	})
-	u.stop(alone, false)
-	u.finish(runCurrent(), u.launch(released, u.t.TempDir(), false))
+	u.sendRound()
+	u.await(false)
+	u.stop(leader, false)
+
+	leader = u.start(current, u.t.TempDir(), false)
+	joinAndFail(released)
+	suite.Await(u.t, upgradeTimeout, "the leader's warning",
+		func() bool { return strings.Contains(leader.Log(), step) })
+	u.sendRound()
+	u.finish(leader)
 }
 
 // buildUpgradeProgram builds testdata/upgrade with the library in a source tree.
@@ -141,7 +147,7 @@ type upgrade struct {
 func newUpgrade(t *testing.T) *upgrade {
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("out", 1), nodetest.Topic("events", 2),
-		nodetest.Topic("left", 2), nodetest.Topic("right", 2), nodetest.Topic("backlog", 2),
+		nodetest.Topic("left", 2), nodetest.Topic("right", 2),
 		nodetest.Topic("orders", 2), nodetest.Topic("customers", 3),
 		nodetest.Topic("web", 2), nodetest.Topic("api", 3),
 		nodetest.Setting("group.min.session.timeout.ms", "1000"))

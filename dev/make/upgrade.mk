@@ -4,7 +4,7 @@
 
 MIB := 96
 
-.PHONY: released-binary upgrade upgrade-previous platform healing healing-previous
+.PHONY: released-binary upgrade upgrade-previous platform healing
 
 # Starts a command that has the source of the release in $$tree.
 WITH_RELEASE = set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
@@ -14,18 +14,25 @@ RELEASED_BIN = $(CURDIR)/bin/odradek-$(RELEASED)
 released-binary:
 	@$(WITH_RELEASE) $(GO_BATCH) build -C "$$tree" -trimpath -o "$(RELEASED_BIN)" ./cmd/odradek
 
+# The releases in PREVIOUS support neither a rolling upgrade nor a downgrade.
+STOP_ALL = $(filter $(RELEASED),$(PREVIOUS))
+
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 # A stream application is upgraded and downgraded first, and each connector is upgraded.
 upgrade: binary released-binary
-	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" \
+	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" STOP_ALL=$(STOP_ALL) \
 		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
-	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 STOP_ALL=$(STOP_ALL) \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED=$(RELEASED) RELEASED_BIN="$(RELEASED_BIN)" \
 		$(GO) test -count 1 -parallel 3 -run Upgrade ./connect/internal/integration \
 		./cmd/odradek/internal/servers
+ifeq ($(STOP_ALL),)
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from "$(RELEASED_BIN)"
+endif
 
+# Stops the applications, connectors and registry of each earlier release, and continues from their
+# state. TestReleasedDirectoriesOpenWithoutLoss covers the log directories of these releases.
 upgrade-previous: binary
 	for release in $(PREVIOUS); do \
 		$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$$release || exit 1; done
@@ -40,12 +47,7 @@ platform: binary released-binary
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
 # through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
-HEALING_TESTS := ^TestHealing
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
-	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v -timeout 30m \
-		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
-
-# The healer through an upgrade from 0.4, the last release without one, and a downgrade to it.
-healing-previous:
-	$(MAKE) --no-print-directory healing RELEASED=0ba547a1 HEALING_TESTS='^TestHealing.+grade'
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v \
+		-timeout 30m -artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)

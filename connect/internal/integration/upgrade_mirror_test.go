@@ -15,7 +15,7 @@ import (
 )
 
 // Each version must recognize the other's copies, or they would be copied back.
-func TestUpgradeActiveActiveMirrorsOneByOne(t *testing.T) {
+func TestUpgradeActiveActiveMirrors(t *testing.T) {
 	if releasedBinary == "" || currentBinary == "" {
 		t.Skip("needs RELEASED_BIN and ODRADEK_BIN; run make upgrade")
 	}
@@ -47,11 +47,17 @@ func TestUpgradeActiveActiveMirrorsOneByOne(t *testing.T) {
 		}
 	}
 	exchange()
-	for i, s := range sites {
-		s.stop(mirrors[i])
-		s.startMirror(currentBinary)
+	sites[0].stop(mirrors[0])
+	if stopAll {
+		sites[1].stop(mirrors[1])
+		sites[0].startMirror(currentBinary)
+	} else {
+		sites[0].startMirror(currentBinary)
 		exchange()
+		sites[1].stop(mirrors[1])
 	}
+	sites[1].startMirror(currentBinary)
+	exchange()
 }
 
 func (s *upgradeSite) startMirror(binary string) *process.Process {

@@ -14,7 +14,8 @@ import (
 	"odradek/netio/wait"
 )
 
-// A sink's task can move back to a released worker, which must understand its offset metadata.
+// In a rolling upgrade, a sink's task can move back to a released worker, which must understand its
+// offset metadata.
 func TestUpgradeAndDowngradeSinks(t *testing.T) {
 	s := newUpgradeSite(t)
 	sources, sinks := []string{"run"}, []string{"run"}
@@ -30,7 +31,11 @@ func TestUpgradeAndDowngradeSinks(t *testing.T) {
 	}
 	s.write()
 	s.start(releasedBinary, append(sources, "--group", "sources")...)
-	for _, binary := range []string{releasedBinary, currentBinary, releasedBinary, currentBinary} {
+	binaries := []string{releasedBinary, currentBinary}
+	if !stopAll {
+		binaries = append(binaries, releasedBinary, currentBinary)
+	}
+	for _, binary := range binaries {
 		p := s.start(binary, sinks...)
 		s.write()
 		s.verify()
@@ -60,8 +65,11 @@ func TestUpgradeOrDowngradeRepeatsNoUncommittedAppend(t *testing.T) {
 		s.stop(p)
 		suite.NoError(t, s.compare("file", suite.Must(os.ReadFile(out))))
 	}
-	appendWith(currentBinary)
 	orders := [][2]string{{currentBinary, releasedBinary}, {releasedBinary, currentBinary}}
+	if stopAll {
+		orders = orders[1:]
+	}
+	appendWith(orders[0][0])
 	for _, binaries := range orders {
 		before := suite.Must(s.admin.FetchOffsets(ctx, "connect-dump")).Offsets()
 		appendWith(binaries[0])

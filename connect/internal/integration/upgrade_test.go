@@ -23,6 +23,9 @@ const (
 
 var releasedBinary, currentBinary = os.Getenv("RELEASED_BIN"), os.Getenv("ODRADEK_BIN")
 
+// stopAll is set for a release that supports neither a rolling upgrade nor a downgrade.
+var stopAll = os.Getenv("STOP_ALL") != ""
+
 func TestUpgradeStoppedRuns(t *testing.T) { upgradeRuns(t, (*upgradeSite).stop) }
 
 func TestUpgradeKilledRuns(t *testing.T) {
@@ -55,7 +58,7 @@ func upgradeRuns(t *testing.T, end func(*upgradeSite, *process.Process)) {
 	}
 }
 
-func TestUpgradeWorkersOneByOne(t *testing.T) {
+func TestUpgradeWorkers(t *testing.T) {
 	s := newUpgradeSite(t)
 	s.write()
 	a, api := s.startWorker(releasedBinary, "a")
@@ -67,6 +70,9 @@ func TestUpgradeWorkersOneByOne(t *testing.T) {
 
 	s.write()
 	s.stop(a)
+	if stopAll {
+		b.Kill()
+	}
 	_, api = s.startWorker(currentBinary, "a")
 	s.write()
 	s.verify()

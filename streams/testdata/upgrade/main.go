@@ -36,7 +36,6 @@ func main() {
 	events := streams.From(t, "events", text, text)
 	addAggregations(events)
 	addProcessors(t, events)
-	addSlowReader(t)
 	if *relays {
 		addRelays(t)
 	}
@@ -108,13 +107,6 @@ func addRelays(t *streams.Topology) {
 			Filter(func(_ string, round int) bool { return round%2 == 0 })
 	}
 	write("relayed", even("web").Merge(even("api")).GroupByKey().Count("even").ToStream())
-}
-
-// addSlowReader repartitions a topic faster than it processes the result.
-func addSlowReader(t *streams.Topology) {
-	slow := streams.From(t, "backlog", text, text).Repartition("slow", 3).
-		Peek(func(_, _ string) { time.Sleep(5 * time.Millisecond) })
-	write("slow", slow.GroupByKey().Reduce("slow", last).ToStream())
 }
 
 func addProcessors(t *streams.Topology, events *stream) {

@@ -23,6 +23,9 @@ import (
 
 var released, current = os.Getenv("RELEASED_BIN"), os.Getenv("ODRADEK_BIN")
 
+// stopAll is set for a release that supports neither a rolling upgrade nor a downgrade.
+var stopAll = os.Getenv("STOP_ALL") != ""
+
 const (
 	inner = `{"type":"fixed","name":"Inner","size":1}`
 	mask  = `{"domainRules":[{"mode":"WRITE","name":"mask","type":"CEL_FIELD"}]}`
@@ -111,17 +114,22 @@ func TestUpgrade(t *testing.T) {
 			t.Fatalf("%s (-released +got):\n%s", instance, diff)
 		}
 	}
-	beside, stopBeside := startRegistry(t, current, "registry", "--bootstrap", broker, "--listen")
-	compare("a new instance on the released broker", beside)
-	stopBeside()
+	if !stopAll {
+		beside, stopBeside := startRegistry(t, current, "registry", "--bootstrap", broker, "--listen")
+		compare("a new instance on the released broker", beside)
+		stopBeside()
+	}
 	stop()
 
 	upgraded, _ := startRegistry(t, current, serve...)
 	compare("the upgraded node", upgraded)
 	id := suite.Must(upgraded.Register(ctx, "rules", schema.Definition{Text: `"long"`}, false))
-	old, _ = startRegistry(t, released, "registry", "--bootstrap", broker, "--listen")
-	compare("a released instance on the upgraded node", old)
-	latest := suite.Must(old.ByVersion(ctx, "rules", schema.Latest))
+	reader := upgraded
+	if !stopAll {
+		reader, _ = startRegistry(t, released, "registry", "--bootstrap", broker, "--listen")
+	}
+	compare("after a new version", reader)
+	latest := suite.Must(reader.ByVersion(ctx, "rules", schema.Latest))
 	if id <= highest || latest.ID != id || string(latest.RuleSet) != mask {
 		t.Errorf("after ID %d, the next is %d, and the latest version has ID %d and the rules %s",
 			highest, id, latest.ID, latest.RuleSet)
