@@ -78,23 +78,15 @@ func (o operations) changeOffsets(
 			if err != nil {
 				return herder.OffsetChange{}, err
 			}
-			return o.prepareChange(ctx, c, p, spec.Source, p.Group(name), changes)
+			// A source without a ledger has only its active topics to accept a recreated one with.
+			change := herder.OffsetChange{ResetTopics: reset || p.ChecksOutput()}
+			if !spec.Source {
+				return change, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
+			}
+			change.Writes, err = o.sourceOffsetWrites(c, p, changes)
+			return change, err
 		})
 	})
-}
-
-// prepareChange returns the records that change a source's offsets. It changes those of a sink's
-// group at once.
-func (w *Worker) prepareChange(
-	ctx context.Context, c *cluster, p parsed, source bool, group string, changes []control.Offset,
-) (change herder.OffsetChange, err error) {
-	// A source without a ledger has only its active topics to accept a recreated one with.
-	change.ResetTopics = changes == nil || p.ChecksOutput()
-	if !source {
-		return change, w.changeSinkOffsets(ctx, c, p, group, changes)
-	}
-	change.Writes, err = w.sourceOffsetWrites(c, p, changes)
-	return change, err
 }
 
 // claimStopped takes a stopped connector over, so that a change applies to the offsets that are

@@ -64,7 +64,12 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 	}
 	defer c.close()
 	return c.store.ChangeOffsets(t.Name, func(herder.Spec) (herder.OffsetChange, error) {
-		return t.worker.prepareChange(ctx, c, t.parsed, t.stored.Source, t.sinkGroup(), changes)
+		change := herder.OffsetChange{ResetTopics: changes == nil || t.ChecksOutput()}
+		if !t.stored.Source {
+			return change, t.worker.changeSinkOffsets(ctx, c, t.parsed, t.sinkGroup(), changes)
+		}
+		change.Writes, err = t.worker.sourceOffsetWrites(c, t.parsed, changes)
+		return change, err
 	})
 }
 
