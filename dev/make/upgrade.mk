@@ -46,8 +46,8 @@ platform: binary released-binary
 		./dev/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
-# through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
+# through a downgrade and an upgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
-	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v \
-		-timeout 30m -artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v -timeout 30m \
+		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
