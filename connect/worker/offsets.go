@@ -73,18 +73,18 @@ func (o operations) changeOffsets(
 		if err != nil {
 			return err
 		}
-		// A source without a ledger has only its active topics to accept a recreated one with.
-		current, err := o.parse(found.Config)
-		discard := reset || err == nil && current.ChecksOutput()
-		return c.store.ChangeOffsets(name, discard, func(spec herder.Spec) ([]herder.Write, error) {
+		return c.store.ChangeOffsets(name, func(spec herder.Spec) (herder.OffsetChange, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
-				return nil, err
+				return herder.OffsetChange{}, err
 			}
-			if spec.Source {
-				return o.sourceOffsetWrites(c, p, changes)
+			// A source without a ledger has only its active topics to accept a recreated one with.
+			change := herder.OffsetChange{ResetTopics: reset || p.ChecksOutput()}
+			if !spec.Source {
+				return change, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
 			}
-			return nil, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
+			change.Writes, err = o.sourceOffsetWrites(c, p, changes)
+			return change, err
 		})
 	})
 }

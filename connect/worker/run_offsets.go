@@ -63,12 +63,13 @@ func (r RunOffsets) change(ctx context.Context, changes []control.Offset) error 
 		return err
 	}
 	defer c.close()
-	discard := changes == nil || t.ChecksOutput()
-	return c.store.ChangeOffsets(t.Name, discard, func(herder.Spec) ([]herder.Write, error) {
-		if t.stored.Source {
-			return t.worker.sourceOffsetWrites(c, t.parsed, changes)
+	return c.store.ChangeOffsets(t.Name, func(herder.Spec) (herder.OffsetChange, error) {
+		change := herder.OffsetChange{ResetTopics: changes == nil || t.ChecksOutput()}
+		if !t.stored.Source {
+			return change, t.worker.changeSinkOffsets(ctx, c, t.parsed, t.sinkGroup(), changes)
 		}
-		return nil, t.worker.changeSinkOffsets(ctx, c, t.parsed, t.sinkGroup(), changes)
+		change.Writes, err = t.worker.sourceOffsetWrites(c, t.parsed, changes)
+		return change, err
 	})
 }
 

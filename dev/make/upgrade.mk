@@ -14,18 +14,25 @@ RELEASED_BIN = $(CURDIR)/bin/odradek-$(RELEASED)
 released-binary:
 	@$(WITH_RELEASE) $(GO_BATCH) build -C "$$tree" -trimpath -o "$(RELEASED_BIN)" ./cmd/odradek
 
+# The releases in PREVIOUS support neither a rolling upgrade nor a downgrade.
+STOP_ALL = $(filter $(RELEASED),$(PREVIOUS))
+
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 # A stream application is upgraded and downgraded first, and each connector is upgraded.
 upgrade: binary released-binary
-	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" \
+	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" STOP_ALL=$(STOP_ALL) \
 		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
-	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 STOP_ALL=$(STOP_ALL) \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED=$(RELEASED) RELEASED_BIN="$(RELEASED_BIN)" \
 		$(GO) test -count 1 -parallel 3 -run Upgrade ./connect/internal/integration \
 		./cmd/odradek/internal/servers
+ifeq ($(STOP_ALL),)
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from "$(RELEASED_BIN)"
+endif
 
+# Stops the applications, connectors and registry of each earlier release, and continues from their
+# state. TestReleasedDirectoriesOpenWithoutLoss covers the log directories of these releases.
 upgrade-previous: binary
 	for release in $(PREVIOUS); do \
 		$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$$release || exit 1; done
