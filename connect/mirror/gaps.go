@@ -85,17 +85,29 @@ func (s *source) mayMissTombstones(p *partition) bool {
 	if !compacted || p.caughtUpMillis == 0 {
 		return false
 	}
+	if p.lowestRetention != nil {
+		retention = min(retention, *p.lowestRetention)
+	}
 	if p.firstCopy {
 		retention = max(retention, gateway.FirstLoadMillis)
 	}
 	return time.Now().UnixMilli()-p.caughtUpMillis >= retention
 }
 
+// noteRetention lowers p.lowestRetention to the topic's current setting.
+func (s *source) noteRetention(p *partition) {
+	current, compacted := s.tombstoneMillis[p.Topic]
+	if compacted && (p.lowestRetention == nil || current < *p.lowestRetention) {
+		p.lowestRetention = new(current)
+	}
+}
+
 // advanceCaughtUp moves caughtUpMillis to a goal that the partition has reached, if that is due.
 func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal) {
-	retention, compacted := s.tombstoneMillis[p.Topic]
-	if !compacted {
-		retention = gateway.TombstoneMillisDefault // it may be compacted later
+	s.noteRetention(p)
+	retention := int64(gateway.TombstoneMillisDefault) // the topic may be compacted later
+	if p.lowestRetention != nil {
+		retention = *p.lowestRetention
 	}
 	due := reached.millis-p.caughtUpMillis > retention/advancesPerRetention
 	if !due || !p.consuming || p.caughtUpMillis == 0 {
@@ -111,5 +123,7 @@ func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal
 	}
 	p.caughtUpMillis = reached.millis
 	p.firstCopy = false
+	p.lowestRetention = nil
+	s.noteRetention(p)
 	s.storePosition(p, connect.NoOffset)
 }

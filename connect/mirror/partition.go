@@ -25,6 +25,9 @@ type position struct {
 	// caughtUpMillis is a time at which the log had no record from next on, or else the time of the
 	// first copy. It is zero before that. See gaps.go.
 	caughtUpMillis int64
+	// lowestRetention is the lowest delete.retention.ms that was seen since then, or nil. Raising the
+	// setting brings no tombstone back.
+	lowestRetention *int64
 }
 
 // partition is the state of one source partition.
@@ -74,6 +77,9 @@ func (p *partition) stored(alias, clusterID string) connect.SourceOffset {
 	if p.caughtUpMillis != 0 {
 		offset["caught_up"] = p.caughtUpMillis
 	}
+	if p.lowestRetention != nil {
+		offset["delete_retention"] = *p.lowestRetention
+	}
 	if p.stopped != "" {
 		offset["stopped"] = string(p.stopped)
 	}
@@ -115,6 +121,9 @@ func (p *position) parseDetails(offset map[string]any) {
 		p.recent = digestOf(from, p.next, uint32(sum))
 	}
 	p.caughtUpMillis, _ = offset["caught_up"].(int64)
+	if millis, ok := offset["delete_retention"].(int64); ok {
+		p.lowestRetention = &millis
+	}
 	p.sourceID, _ = offset["topic_id"].(string)
 	p.targetID, p.own = offset["target_topic_id"].(string)
 	p.filter.RefillEnd, _ = offset["refill_end"].(int64)

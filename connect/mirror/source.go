@@ -353,6 +353,7 @@ func (s *source) copyRecords(polled *run) {
 		p.caughtUpMillis = time.Now().UnixMilli()
 		p.firstCopy = true
 	}
+	s.noteRetention(p)
 	s.storePosition(p, connect.NoOffset)
 	for _, r := range polled.records {
 		r.Recycle()

@@ -63,11 +63,12 @@ func TestMissedTombstonesStopThePartition(t *testing.T) {
 	t.Parallel()
 	east, west := startSite(t, "east"), startSite(t, "west")
 	east.nodes.CreateTopic("aborted", 1, "cleanup.policy=compact", "delete.retention.ms=1")
-	retentions := map[string]string{"expired": "1", "accepted": "1", "updated": "1", "kept": day}
+	retentions := map[string]string{"expired": "1", "accepted": "1", "raised": "1", "updated": "1",
+		"kept": day}
 	for topic, millis := range retentions {
 		east.nodes.CreateTopic(topic, 1, compactsAtOnce(millis)...)
 	}
-	topics := []string{"expired", "accepted", "updated", "kept", "aborted"}
+	topics := []string{"expired", "accepted", "raised", "updated", "kept", "aborted"}
 	settings := west.topicsFrom(east)
 	for _, topic := range topics {
 		east.put(topic, "a", []byte("a"))
@@ -85,6 +86,8 @@ func TestMissedTombstonesStopThePartition(t *testing.T) {
 	east.must(aborter.EndTransaction(east.ctx, kgo.TryAbort))
 	east.awaitRemoval("expired", east.put("expired", "a", nil))
 	east.awaitRemoval("accepted", east.put("accepted", "a", nil))
+	east.awaitRemoval("raised", east.put("raised", "a", nil))
+	east.alter("raised", "delete.retention.ms", day) // before the mirror has noticed the loss
 	east.awaitRemoval("updated", east.put("updated", "hot", []byte("hot")))
 	overwritten := east.put("kept", "a", []byte("b"))
 	east.put("kept", "a", nil)
@@ -96,7 +99,8 @@ func TestMissedTombstonesStopThePartition(t *testing.T) {
 		running = west.run(settings)
 		west.awaitLog(running, "expired-0 at offset 1: .*tombstones.*delete topic east.expired")
 		west.awaitLog(running, `accepted-0 at offset 1: .*tombstones.*offset\W*:0}`)
-		for _, topic := range topics[2:] {
+		west.awaitLog(running, "raised-0 at offset 1: .*tombstones")
+		for _, topic := range topics[3:] {
 			west.awaitKey("east."+topic, "last")
 		}
 		running.stop()
