@@ -39,10 +39,11 @@ func TestApplyPatch(t *testing.T) {
 
 func TestNumberSelectsOneBug(t *testing.T) {
 	t.Chdir("../..")
-	if bugs, err := readBugs([]string{"10"}); err != nil || len(bugs) != 1 {
+	bugs, err := selectPatches(os.DirFS("."), []string{"10"})
+	if err != nil || len(bugs) != 1 {
 		t.Errorf("got %d bugs and error %v, want bug 10 without 100 to 109", len(bugs), err)
 	}
-	if _, err := readBugs([]string{"10", ""}); err == nil {
+	if _, err := selectPatches(os.DirFS("."), []string{"10", ""}); err == nil {
 		t.Error("an empty item selected all bugs")
 	}
 }

@@ -39,19 +39,8 @@ type bug struct {
 	// run time. number is 0 if the bug has a build of its own.
 	*build
 	number int
-	// functions identifies the functions that the bug changes in the shared build.
-	functions []string
 	// problem is set if the patch does not apply or build.
 	problem error
-}
-
-// readBugs reads the bugs that the items of --only select; see selectPatches.
-func readBugs(items []string) ([]*bug, error) {
-	patches, err := selectPatches(os.DirFS("."), items)
-	if err != nil {
-		return nil, err
-	}
-	return readPatches(patches)
 }
 
 // readPatches reads bugs from their files and applies them in memory.

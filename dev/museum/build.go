@@ -20,50 +20,39 @@ type build struct {
 	testBinaries map[string]string
 }
 
-// programs lists what a search for a bug runs.
-type programs struct {
-	seeds    bool
-	testDirs []string
-}
-
-// programs returns the bug's directed test, or else the seeds program.
-func (b *bug) programs() programs {
-	if b.test == "" {
-		return programs{seeds: true}
-	}
-	return programs{testDirs: []string{b.testDir()}}
-}
-
 // buildBugs builds the programs that the bugs need, and returns the build that is shared by all
 // bugs that change only function bodies. Every other bug gets its own build.
-func buildBugs(dir string, bugs []*bug, needs func(*bug) programs) (*build, error) {
+func buildBugs(dir string, bugs []*bug) (*build, error) {
 	packages, all, err := shareBugs(bugs)
 	if err != nil {
 		return nil, err
 	}
 	// Bugs in streams and connectors have directed tests, so the seeds program need not link them.
-	runsSeeds := func(number int) bool { return needs(bugs[number-1]).seeds }
+	runsSeeds := func(number int) bool { return bugs[number-1].test == "" }
 	shared := &build{replaced: all.sources(packages, runsSeeds)}
 	for _, b := range bugs {
 		b.build = shared
 		if b.number == 0 && b.problem == nil {
 			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
 			b.build = &build{replaced: b.files}
-			b.problem = b.build.compile(dir, needs, b)
+			b.problem = b.build.compile(dir, b)
 		}
 	}
-	return shared, shared.compile(dir, needs, bugs...)
+	return shared, shared.compile(dir, bugs...)
 }
 
 // compile builds the programs that the bugs need, below dir.
-func (b *build) compile(dir string, needs func(*bug) programs, bugs ...*bug) (err error) {
+func (b *build) compile(dir string, bugs ...*bug) (err error) {
 	var tested []string
 	needsSeeds := false
 	for _, one := range bugs {
-		if one.problem == nil {
-			needed := needs(one)
-			needsSeeds = needsSeeds || needed.seeds
-			tested = append(tested, needed.testDirs...)
+		if one.problem != nil {
+			continue
+		}
+		if one.test == "" {
+			needsSeeds = true
+		} else {
+			tested = append(tested, one.testDir())
 		}
 	}
 	if needsSeeds {
@@ -96,7 +85,6 @@ func shareBugs(bugs []*bug) (packages []*mutate.Package, all changes, err error)
 			b.number = i + 1
 			for name, c := range found {
 				all.add(name, b.number, c)
-				b.functions = append(b.functions, c.Functions()...)
 			}
 		}
 	}

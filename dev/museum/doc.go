@@ -42,30 +42,6 @@
 // together (trial.go). Undetected mutations that affect every run take the longest; --differing 50
 // abandons them early.
 //
-// # Comparing search methods
-//
-// With --compare, museum measures which bugs `odradek sim explore` and plain seeds find in equal
-// CPU time, and prints a table with the time at which each method found each bug.
-//
-//	go run ./dev/museum --compare planted --time 5m   # bugs with a directed test or in unfound
-//	go run ./dev/museum --compare mutants --time 5m   # 40 mutations that survive seeds 1 to 30
-//
-// A bug is found if a run fails with only that bug, and passes without it. "With other bugs" means
-// that the failure needs others too, so its attribution may be wrong. An endless run counts as
-// found only for a mutant. --out saves each failing run for `odradek sim run --replay`.
-//
-// A search enables all bugs at once and ignores their headers. Bugs can hide each other, so a
-// search for a single one may find more. compare_sets.go selects the bugs, and compare_search.go
-// searches for them.
-//
-// A comparison takes longer than --time. Replaying the failures can take more CPU time than the
-// searches, and selecting the mutants takes minutes too.
-//
-// With --generic, it measures which of the same planted bugs the tests of dev/soak and whole runs
-// find in a given CPU time each; see generic.go.
-//
-//	go run ./dev/museum --generic 1m
-//
 // museum must never modify the source tree, except for seeds.txt with --write.
 //
 // Start with planted.go, or with sample.go and evaluate.go. See also docs/internals/simulation.md.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"odradek/sim/seedrun"
 )
@@ -70,7 +71,7 @@ func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 		runner := seedrun.NewRunner(ctx, s.binary)
 		defer runner.Close()
 		run := func(baseline seedrun.Result, numbers []int) (seedrun.Result, error) {
-			limit := limitCPU(baseline.CPU())
+			limit := 10*baseline.CPU() + 5*time.Second // a longer run counts as endless
 			return runner.Run(defaultRun().request(baseline.Seed, limit, numbers...))
 		}
 		for i := claimed.Add(1) - 1; i < int64(len(trials)); i = claimed.Add(1) - 1 {

@@ -64,10 +64,8 @@ func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string]
 			all.add(m.File, i+1, m.Change())
 		}
 	}
-	return all.sources(packages, everyNumber)
+	return all.sources(packages, func(int) bool { return true })
 }
-
-func everyNumber(int) bool { return true }
 
 // changes holds the changes in one build, by file and by the number that enables them.
 type changes map[string]map[int]mutate.Change

@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"strings"
-	"time"
 
 	"odradek/core/base/readable"
 )
@@ -27,45 +26,29 @@ func main() {
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 200; with --made 1,500)")
 	s := &sample{}
-	flag.IntVar(&s.count, "made", 0,
-		"number of generated mutations to test (default with --compare mutants: 40)")
-	flag.Uint64Var(&s.draw, "draw", 1, "with --made, --compare or --generic: random seed")
+	flag.IntVar(&s.count, "made", 0, "number of generated mutations to test")
+	flag.Uint64Var(&s.draw, "draw", 1, "with --made: random seed")
 	flag.IntVar(&s.differing, "differing", 0,
 		"with --made: abandon a mutation that changes this many runs undetected (default: never)")
 	flag.IntVar(&s.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flag.BoolVar(&s.tests, "tests", false, "with --made: run Go tests on surviving mutations")
-	flag.StringVar(&s.out, "out", "",
-		"with --made: results file, also used to resume; with --compare: directory for findings")
-	c := &comparison{sample: s}
-	flag.StringVar(&c.set, "compare", "",
-		"compare sim explore with plain seeds on a `set` of bugs: planted or mutants")
-	flag.DurationVar(&c.budget, "time", 5*time.Minute, "with --compare: CPU time for each method")
-	generic := flag.Duration("generic", 0,
-		"measure which bugs the generic checks find in this CPU `time` each, such as 1m")
+	flag.StringVar(&s.out, "out", "", "with --made: results file, also used to resume")
 	flag.Parse()
-	sampling := s.count > 0 || c.set != ""
+	sampling := s.count > 0
 	switch {
 	case flag.NArg() > 0:
 		exitUsage(fmt.Sprintf("unexpected argument %q; select bugs with --only", flag.Arg(0)))
 	case sampling && selected.packages != nil:
-		exitUsage("--packages excludes --made and --compare")
-	case *generic < 0:
-		exitUsage("--generic must be positive")
-	case *generic > 0 && (sampling || *known || *write || *diff || *check):
-		exitUsage("--generic excludes --known, --write, --diff, --check, --made and --compare")
+		exitUsage("--packages excludes --made")
 	case *check && (sampling || *known || *write || *diff):
-		exitUsage("--check excludes --known, --write, --diff, --made and --compare")
+		exitUsage("--check excludes --known, --write, --diff and --made")
 	}
 	if s.jobs <= 0 {
 		s.jobs = runtime.GOMAXPROCS(0)
 	}
 	if sampling {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)
-		run := s.run
-		if c.set != "" {
-			run = c.run
-		}
-		if err := run(); err != nil {
+		if err := s.run(); err != nil {
 			fmt.Fprintln(os.Stderr, "museum:", err)
 			os.Exit(1)
 		}
@@ -77,9 +60,6 @@ func main() {
 		run = printDiffs
 	} else if *check {
 		run = checkBugs
-	} else if *generic > 0 {
-		all := *only == "" && selected.packages == nil
-		run = (&genericSearch{budget: *generic, draw: s.draw, jobs: s.jobs, hardOnly: all}).run
 	}
 	selected.only = *only
 	selected.unfound = *check

@@ -39,7 +39,7 @@ func (m *museum) run(bugs []*bug) error {
 	if m.cache, err = readCache(knownFile); err != nil {
 		return err
 	}
-	if m.shared, err = buildBugs(dir, bugs, (*bug).programs); err != nil {
+	if m.shared, err = buildBugs(dir, bugs); err != nil {
 		return err
 	}
 	fmt.Printf(rowFormat, "bug", "seed", "result")

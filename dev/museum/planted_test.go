@@ -2,11 +2,19 @@ package main
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"odradek/dev/testkit/suite"
 )
+
+// shellProgram returns an executable that runs a script.
+func shellProgram(t *testing.T, script string) string {
+	binary := filepath.Join(t.TempDir(), "program")
+	suite.NoError(t, os.WriteFile(binary, []byte("#!/bin/sh\n"+script), 0o755))
+	return binary
+}
 
 func TestEachBaselineRunsOnce(t *testing.T) {
 	const program = `read -r request

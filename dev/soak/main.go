@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"odradek/core/base/units"
-	"odradek/dev/internal/soak"
 	"odradek/sim/seedrun"
 )
 
@@ -58,7 +57,7 @@ func run(ctx context.Context, o options, patterns []string) error {
 			return fmt.Errorf("put %s before the packages", pattern)
 		}
 	}
-	tests, err := soak.Find(ctx, patterns...)
+	tests, err := Find(ctx, patterns...)
 	if err != nil {
 		return err
 	}
@@ -74,19 +73,19 @@ func run(ctx context.Context, o options, patterns []string) error {
 	}
 	defer os.RemoveAll(scratch)
 	fmt.Fprintf(os.Stderr, "soak: building %s\n", units.Plural(int64(len(tests)), "test"))
-	binaries, err := seedrun.GoTool{Scratch: scratch}.BuildTests(ctx, nil, soak.Dirs(tests))
+	binaries, err := seedrun.GoTool{Scratch: scratch}.BuildTests(ctx, nil, Dirs(tests))
 	if err != nil {
 		return err
 	}
-	schedule := soak.NewSchedule(tests, rand.Uint64())
-	err = runRounds(ctx, o, schedule, soak.Runner{Binaries: binaries})
+	schedule := NewSchedule(tests, rand.Uint64())
+	err = runRounds(ctx, o, schedule, binaries)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
 	return errors.Join(err, printTallies(schedule.Tallies, o.json), verdict(schedule.Tallies))
 }
 
-func printTests(tests []soak.Test, asJSON bool) error {
+func printTests(tests []Test, asJSON bool) error {
 	if asJSON {
 		return json.NewEncoder(os.Stdout).Encode(tests)
 	}
@@ -96,7 +95,7 @@ func printTests(tests []soak.Test, asJSON bool) error {
 	return nil
 }
 
-func printTallies(tallies []*soak.Tally, asJSON bool) error {
+func printTallies(tallies []*Tally, asJSON bool) error {
 	if asJSON {
 		return json.NewEncoder(os.Stdout).Encode(tallies)
 	}
@@ -109,7 +108,7 @@ func printTallies(tallies []*soak.Tally, asJSON bool) error {
 }
 
 // verdict returns an error unless every test has run and passed.
-func verdict(tallies []*soak.Tally) error {
+func verdict(tallies []*Tally) error {
 	var problems []error
 	var omitted int64
 	for _, t := range tallies {

@@ -8,19 +8,20 @@ import (
 	"time"
 
 	"odradek/core/base/units"
-	"odradek/dev/internal/soak"
 )
 
 const progressInterval = 15 * time.Second
 
 type completion struct {
-	round  soak.Round
-	result soak.Result
+	round  Round
+	result Result
 	err    error
 }
 
 // runRounds keeps o.jobs rounds in flight until the time is over or a round cannot be executed.
-func runRounds(ctx context.Context, o options, schedule *soak.Schedule, runner soak.Runner) error {
+// binaries holds the test binaries by package directory.
+func runRounds(ctx context.Context, o options, schedule *Schedule,
+	binaries map[string]string) error {
 	began := time.Now()
 	progress := time.Tick(progressInterval)
 	completions := make(chan completion)
@@ -34,7 +35,7 @@ func runRounds(ctx context.Context, o options, schedule *soak.Schedule, runner s
 			}
 			inFlight++
 			go func() {
-				result, err := runner.Run(ctx, round)
+				result, err := round.run(ctx, binaries[round.Dir])
 				completions <- completion{round, result, err}
 			}()
 		}

@@ -24,13 +24,12 @@ const (
 type Process struct {
 	child *process.Process
 	stdin io.Closer
-	quit  syscall.Signal
 }
 
-// Start launches the command line. quit is the signal that Stop sends to end the program, or 0 if
-// the program exits when its stdin is closed.
-func Start(line []string, quit syscall.Signal) (_ *Process, err error) {
-	p, command := &Process{quit: quit}, exec.Command(line[0], line[1:]...)
+// Start launches the command line. The program must exit when its stdin is closed.
+func Start(line []string) (_ *Process, err error) {
+	p := &Process{}
+	command := exec.Command(line[0], line[1:]...)
 	if p.stdin, err = command.StdinPipe(); err != nil {
 		return nil, err
 	}
@@ -42,7 +41,8 @@ func Start(line []string, quit syscall.Signal) (_ *Process, err error) {
 
 // Stop terminates the process. It ignores errors, which mean that the process has already exited.
 func (p *Process) Stop() {
-	_, _, _ = p.stdin.Close(), p.child.Signal(p.quit), p.child.Stop(syscall.SIGCONT, stopTimeout)
+	_ = p.stdin.Close()
+	_ = p.child.Stop(syscall.SIGCONT, stopTimeout)
 }
 
 // Round resumes the process, polls done until it returns true, and pauses the process again. On

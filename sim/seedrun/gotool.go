@@ -44,7 +44,6 @@ func (t GoTool) Run(ctx context.Context, arguments ...string) ([]byte, error) {
 type GoPackage struct {
 	ImportPath, Dir, Export            string
 	GoFiles, TestGoFiles, XTestGoFiles []string
-	Deps                               []string
 	Imports, TestImports, XTestImports []string
 	Module                             *struct{ Dir string }
 	DepOnly                            bool

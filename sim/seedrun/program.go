@@ -54,8 +54,6 @@ type Request struct {
 	Mutations []int
 	// Rules lists the rules to check. Empty means all.
 	Rules []string
-	// Observe requests Result.Observed.
-	Observe bool
 }
 
 // Result is the output of Program for one run.
@@ -74,10 +72,6 @@ type Result struct {
 	Branches []int `json:"branches,omitempty"`
 	// Mutations holds the numbers of the enabled mutations that the run reached.
 	Mutations []int `json:"mutations,omitempty"`
-	// Checkpoints are those of the trace hash. They are set only if a mutation is enabled.
-	Checkpoints []uint64 `json:"checkpoints,omitempty"`
-	// Observed replaces Reason, Rule and Hash if the request has Observe set.
-	Observed *explore.Outcome `json:"observed,omitempty"`
 	// Crash holds the exit status and standard error of a process that died.
 	Crash string `json:"-"`
 }

@@ -76,7 +76,7 @@ type application = measure.Contender[measure.Usage]
 // application's Turn resumes the process and waits until it has processed all input.
 func (t *testbed) start(id string, command []string) (_ *application, stop func(), _ error) {
 	arguments := []string{t.query.Name, t.store, t.address, filepath.Join(t.dir, id)}
-	p, err := measure.Start(slices.Concat(command, arguments), 0) // exits when its stdin closes
+	p, err := measure.Start(slices.Concat(command, arguments))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -8,7 +8,6 @@ import (
 
 	"odradek/sim/campaign"
 	"odradek/sim/coverage/branchcount"
-	"odradek/sim/explore"
 	"odradek/sim/seedrun"
 )
 
@@ -42,24 +41,17 @@ func main() {
 	}
 }
 
-// run executes the run exactly as `odradek sim run` does, or as `odradek sim explore` does.
+// run executes the run exactly as `odradek sim run` does.
 func run(r seedrun.Request) seedrun.Result {
 	config := r.Config()
 	config.Nodes = cmp.Or(r.Nodes, campaign.NodesFor(r.Workload, r.Seed))
 	config.Rules = r.Rules
-	if r.Observe {
-		o := explore.Run(config)
-		return seedrun.Result{Seed: r.Seed, Verdict: o.Verdict, Observed: &o}
-	}
 	for _, c := range counters() {
 		clear(c)
 	}
 	result := campaign.Do(config)
 	output := seedrun.Result{Seed: config.Seed, Verdict: result.Verdict.String(),
 		Hash: result.Report.Hash, Reached: reached(), Branches: branchcount.Take()}
-	if len(r.Mutations) > 0 {
-		output.Checkpoints = result.Report.Checkpoints
-	}
 	if f := result.Report.Failure; f != nil {
 		output.Reason, output.Rule = f.Error(), f.Rule
 	} else if len(result.Open) > 0 {

@@ -328,7 +328,7 @@ func b() int { return most }
 		"return most", "return 0").Replace(source)
 	c, ok := p.Compare("p.go", []byte(other))
 	got := string(p.Together("p.go", map[int]Change{1: c, 2: c}))
-	if !ok || len(c.Functions()) != 2 ||
+	if !ok || len(c.bodies) != 2 ||
 		!strings.Contains(got, "1(n int) string { MuseumReached[1] = true; return fmt.Sprint(n) }") ||
 		!strings.Contains(got, "bMutation2() int { MuseumReached[2] = true; return 0 }") {
 		t.Errorf("accepted: %v\n%s", ok, got)

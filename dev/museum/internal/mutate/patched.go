@@ -18,14 +18,6 @@ type Change struct {
 // Change returns the mutation as a Change.
 func (m *Mutation) Change() Change { return Change{bodies: []*Mutation{m}} }
 
-// Functions identifies the functions that the change modifies, by their positions.
-func (c Change) Functions() (all []string) {
-	for _, m := range c.bodies {
-		all = append(all, m.FunctionFrom.String())
-	}
-	return all
-}
-
 // Compare returns the difference between a file of the package and a modified version. It returns
 // false if that version does not compile, or changes more than imports and function bodies.
 func (p *Package) Compare(name string, other []byte) (c Change, ok bool) {

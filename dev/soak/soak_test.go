@@ -1,4 +1,4 @@
-package soak
+package main
 
 import (
 	"os"
@@ -6,13 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"odradek/dev/testkit/suite"
 )
 
 func TestRepositoryHasOnlyValidDirectives(t *testing.T) {
-	t.Chdir("../../..")
+	t.Chdir("../..")
 	tests, err := Find(t.Context(), "./...")
 	suite.NoError(t, err)
 	for _, dir := range []string{"controller/raft", "broker/internal/api/transactions", "core/log"} {
@@ -64,22 +63,18 @@ func TestScheduleSharesCPUTime(t *testing.T) {
 }
 
 func TestOnlyATestsOwnExitIsAFailure(t *testing.T) {
-	suite.LongOnly(t)
 	t.Setenv("ENUMERATE_CASE", "1:1")
 	for _, c := range []struct {
 		script         string
 		failed, errors bool
 	}{
-		{script: `test "$RAPID_SEED $LONG_TESTS $EXTRA$ENUMERATE_CASE" = "7 true 1"`},
+		{script: `test "$RAPID_SEED $LONG_TESTS $ENUMERATE_CASE" = "7 true "`},
 		{script: "exit 1", failed: true},
 		{script: "kill -9 $$", errors: true},
-		{script: "while :; do :; done"},
 	} {
 		binary := filepath.Join(t.TempDir(), "test")
 		suite.NoError(t, os.WriteFile(binary, []byte("#!/bin/sh\n"+c.script), 0o755))
-		runner := Runner{Binaries: map[string]string{".": binary}, Environment: []string{"EXTRA=1"},
-			CPULimit: time.Second}
-		result, err := runner.Run(t.Context(), Round{Test: Test{Dir: "."}, Seed: 7, Long: true})
+		result, err := Round{Test: Test{Dir: "."}, Seed: 7, Long: true}.run(t.Context(), binary)
 		if result.Failed != c.failed || (err != nil) != c.errors {
 			t.Errorf("%s: got %+v, %v", c.script, result, err)
 		}
