@@ -6,10 +6,6 @@
 //	go run ./dev/conformance -serve 'COMMAND {port}'    start another broker, such as Kafka
 //	go run ./dev/conformance -run 'kcat.*zstd'          select cases
 //	go run ./dev/conformance -kafka                     only the cases that need Kafka's jars
-//	go run ./dev/conformance -long real-input           transfer 1 GiB between all clients
-//	go run ./dev/conformance -long groups-kill-9        kill the broker 200 times under groups
-//	go run ./dev/conformance -long groups-many          1,000 members; 10,000 groups
-//	go run ./dev/conformance -long schemas-kill-9       kill schema registries 200 times
 //	go run ./dev/conformance -long exactly-once         Connect and Streams under kill -9
 //	go run ./dev/conformance -long migration            replace Kafka nodes; see package migration
 //

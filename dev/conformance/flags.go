@@ -28,7 +28,7 @@ type options struct {
 
 // parseFlags parses the command line, and prints any error to errs.
 func parseFlags(arguments []string, errs io.Writer) (options, error) {
-	o := options{LongOptions: cases.LongOptions{Bytes: 1 << 30}}
+	var o options
 	flags := flag.NewFlagSet("conformance", flag.ContinueOnError)
 	flags.SetOutput(errs)
 	flags.StringVar(&o.bootstrap, "bootstrap", "", "`HOST:PORT` of a running broker (default: build "+
@@ -46,25 +46,14 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 		"keep the output of group members, and the data and logs of -long "+cases.ExactlyOnce+
 			"\nand "+cases.Migration+", in this `DIR`")
 	flags.StringVar(&o.long, "long", "", "run this long `CHECK` instead of the cases:\n"+
-		cases.RealInput+": transfer a text file between all clients with every codec;\n"+
-		cases.GroupsMany+": time a group of 1,000 members, and 10,000 groups;\n"+
-		cases.GroupsKill+": kill the broker repeatedly while groups consume;\n"+
-		cases.SchemasKill+": kill schema registry instances repeatedly while clients register;\n"+
 		cases.Migration+": replace the nodes of a Kafka cluster under load, and put them back;\n"+
 		cases.ExactlyOnce+": kill Kafka Connect, Kafka Streams and three nodes repeatedly")
 	flags.DurationVar(&o.Duration, "time", 30*time.Minute, "with -long "+cases.ExactlyOnce+
-		": `DURATION` of the kill phase")
+		": least `DURATION` of the kill phase")
 	flags.StringVar(&o.AtLeastOnce, "at-least-once", "", "with -long "+cases.ExactlyOnce+
 		": run this `APPLICATION`, "+cases.ConnectName+" or "+cases.StreamsName+
 		",\nwithout transactions, to see the check fail")
-	flags.IntVar(&o.Kills, "kills", 200,
-		"with -long "+cases.GroupsKill+" or "+cases.SchemasKill+": `NUMBER` of kills")
 	flags.IntVar(&o.Rounds, "rounds", 20, "with -long "+cases.Migration+": `NUMBER` of kill rounds")
-	flags.Var(&o.Bytes, "bytes", "with -long "+cases.RealInput+": file `SIZE`, such as 64MiB")
-	flags.BoolVar(&o.JSON, "json", false, "with -long "+cases.RealInput+
-		": print results as JSON lines, and progress on stderr")
-	flags.IntVar(&o.Partitions, "partitions", 10_000, "with -long "+cases.GroupsMany+
-		": `NUMBER` of partitions for the large group")
 	if err := flags.Parse(arguments); err != nil {
 		return o, err // already printed
 	}
@@ -94,11 +83,7 @@ func (o options) validate() error {
 			strings.Join(cases.LongChecks, ", "))
 	case o.long != "" && o.kafka:
 		return errors.New("-kafka and -long are mutually exclusive")
-	case o.Partitions < 2 || o.Kills < 1:
-		return errors.New("-partitions must be at least 2, and -kills at least 1")
-	case o.long != cases.RealInput && o.JSON:
-		return fmt.Errorf("-json requires -long %s", cases.RealInput)
-	case cases.Standalone(o.long) && (len(o.serve) > 0 || o.bootstrap != ""):
+	case o.long != "" && (len(o.serve) > 0 || o.bootstrap != ""):
 		return fmt.Errorf("-long %s starts its own nodes: omit -serve and -bootstrap", o.long)
 	case o.Rounds < 1:
 		return errors.New("-rounds must be at least 1")

@@ -8,9 +8,9 @@ import (
 
 func TestParseFlags(t *testing.T) {
 	for line, want := range map[string]string{
-		"": "", "-long real-input -bytes 64MiB -json": "", "-run kcat": "",
-		"-long everything": "unknown check", "-json": "requires -long", "-run (": "-run:",
-		"-bytes many": "expected a size", "topic": "takes no arguments",
+		"": "", "-long migration -rounds 3": "", "-run kcat": "",
+		"-long everything": "unknown check", "-run (": "-run:",
+		"-rounds 0": "at least 1", "topic": "takes no arguments",
 		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "must be positive",
 		"-kafka -run share": "", "-kafka -long migration": "mutually exclusive",
 		"-long exactly-once -at-least-once flink": "connect or streams",

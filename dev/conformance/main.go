@@ -57,7 +57,7 @@ func run(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	if cases.Standalone(o.long) {
+	if o.long != "" {
 		return cases.RunLong(ctx, s, o.long, o.LongOptions)
 	}
 	if s.Bootstrap = o.bootstrap; s.Bootstrap == "" {
@@ -75,9 +75,6 @@ func run(ctx context.Context, o options) error {
 	}
 	if err := s.FindClients(ctx, o.ClassPath); err != nil {
 		return err
-	}
-	if o.long != "" {
-		return cases.RunLong(ctx, s, o.long, o.LongOptions)
 	}
 	return s.Run(ctx, cases.All(s))
 }

@@ -23,8 +23,8 @@ SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial 
 LONG_FOREGROUND := long-rest conformance browser deploy embedding connectors kerberos race upgrade \
 	platform healing applications browser-site
 LONG_BACKGROUND := race-build seeds explore wasm-hashes simtest museum
-RELEASE_FOREGROUND := kafka-oracle kafka-conformance migration portable-tests upgrade-previous \
-	healing-previous
+RELEASE_FOREGROUND := kafka-oracle kafka-conformance kafka-exactly-once migration portable-tests \
+	upgrade-previous healing-previous
 RELEASE_BACKGROUND := cpu-hashes darwin
 
 # The CPU minutes that each target of `make ci` should take on two cores, from an empty build cache.

@@ -2,7 +2,7 @@
 #
 # CASES=static    the cases of `make migration`, as a regular expression (default: all)
 
-.PHONY: migration kafka-conformance kafka-oracle avro-java jsonschema-java
+.PHONY: migration kafka-conformance kafka-exactly-once kafka-oracle avro-java jsonschema-java
 
 # Starts a command that needs Java and Apache Kafka's jars. Unless KAFKA_CLASSPATH names them, it
 # fetches them with Maven.
@@ -18,6 +18,10 @@ kafka-conformance: binary
 	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" -kafka
 	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" \
 		-run '^groups/(mixed|upgrade|kill-9)$$'
+
+# Runs Kafka Connect and Kafka Streams with exactly-once semantics, while they and the nodes are killed.
+kafka-exactly-once: binary
+	$(WITH_KAFKA) $(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek" -long exactly-once -time 1m
 
 # Checks the recorded results of Kafka's batch classes against those classes.
 kafka-oracle:

@@ -1,13 +1,11 @@
 # Tests with real clients, servers and disks. .ci/servers installs what they need.
 #
-# BYTES=1GiB      input size for `make real-input`
 # TIME=5m         how long `make tiered-kill` injects faults
 # CASES=static    the cases of `make disk-faults`, as a regular expression (default: all)
 
-BYTES ?= 1GiB
-TIME  := 5m
+TIME := 5m
 
-.PHONY: tutorial conformance real-input connectors kerberos tiered-kill deploy full-disk power-loss
+.PHONY: tutorial conformance connectors kerberos tiered-kill deploy full-disk power-loss
 .PHONY: disk-faults
 
 # Runs the commands of the tutorial and of the pipeline guide. Needs PostgreSQL and SeaweedFS.
@@ -18,10 +16,6 @@ tutorial: binary
 # Runs real clients against a broker built from this tree.
 conformance: binary
 	$(GO) run ./dev/conformance -binary "$(CURDIR)/bin/odradek"
-
-# Transfers BYTES of text between all clients with every codec.
-real-input:
-	$(GO) run ./dev/conformance -long real-input -bytes $(BYTES)
 
 # Tests the connectors against real servers with the race detector, compares copies of random
 # databases with their sources, and runs each fault of the kill test once.

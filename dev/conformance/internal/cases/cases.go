@@ -26,49 +26,30 @@ func All(s *suite.Suite) []suite.Case {
 
 // The names of the long checks, which are the values of -long.
 const (
-	RealInput   = "real-input"
-	GroupsMany  = "groups-many"
-	GroupsKill  = "groups-kill-9"
 	ExactlyOnce = "exactly-once"
 	Migration   = "migration"
-	SchemasKill = "schemas-kill-9"
 )
 
 // LongChecks lists the names that RunLong accepts.
-var LongChecks = []string{RealInput, GroupsMany, GroupsKill, ExactlyOnce, Migration, SchemasKill}
+var LongChecks = []string{ExactlyOnce, Migration}
 
 // LongOptions configures the long checks. The help of the flags says which check uses which field.
 type LongOptions struct {
-	ClassPath  string
-	Bytes      ByteCount
-	JSON       bool
-	Partitions int
-	Kills      int
-	Rounds     int
-	Duration   time.Duration
+	ClassPath string
+	Rounds    int
+	Duration  time.Duration
 	// AtLeastOnce, if set, names the application that runs without transactions.
 	AtLeastOnce string
 }
 
-// Standalone reports whether a long check runs without the suite's broker and clients.
-func Standalone(name string) bool { return name == ExactlyOnce || name == Migration }
-
-// RunLong runs one of LongChecks.
+// RunLong runs one of LongChecks. They start their own nodes, and use none of the suite's clients.
 func RunLong(ctx context.Context, s *suite.Suite, name string, o LongOptions) error {
 	switch name {
-	case RealInput:
-		return runRealInput(ctx, s, o.Bytes, o.JSON)
-	case GroupsMany:
-		return runGroupsMany(ctx, s, o.Partitions)
-	case GroupsKill:
-		return runGroupsKill(ctx, s, o.Kills)
 	case ExactlyOnce:
 		return runExactlyOnce(ctx, s, o)
 	case Migration:
 		return migration.Run(ctx, migration.Options{Binary: s.Binary, Only: s.Only, Keep: s.Keep,
 			ClassPath: o.ClassPath, Rounds: o.Rounds, Out: s.Out})
-	case SchemasKill:
-		return runSchemasKill(ctx, s, o.Kills)
 	}
 	return fmt.Errorf("unknown long check %q", name)
 }

@@ -5,17 +5,16 @@
 //
 //	basic          lines/*, records/*, java/*, admin/*, position/*, session/*
 //	share          share/*
-//	groups         groups/*; -long groups-many and groups-kill-9
+//	groups         groups/*
 //	security       security/*, with the client programs in logins/
 //	kerberos       kerberos/*
 //	hostile        hostile/*
 //	crash          crash/*
 //	transactions   transactions/*
-//	schemas        schemas/*, with the client programs in serializers/; -long schemas-kill-9
+//	schemas        schemas/*, with the client programs in serializers/
 //	streams_group  streams-group/*
 //	logdir         directory/*
 //	takeover       kafka-directory/*
-//	real_input     -long real-input
 //	exactly_once   -long exactly-once
 //
 // Read cases.go first, then basic.go.

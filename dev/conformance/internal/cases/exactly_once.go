@@ -82,11 +82,11 @@ type exactlyOnceRun struct {
 // read_committed consumers during and after the run must see each line once and in order, and each
 // word's count must rise in steps of 1 to its total.
 //
-// The check also fails if an application commits nothing for two minutes, is killed fewer than two
-// times, or leaves no aborted record. Applications that exit on their own are restarted and
-// counted. Data and logs are kept on failure or with -keep DIR. To see the check fail, pass
-// -at-least-once connect or -at-least-once streams, which runs that application without
-// transactions.
+// The kills continue after -time until the nodes and each application have been killed twice, and
+// each application has left an aborted record. The check also fails if an application commits
+// nothing for two minutes. Applications that exit on their own are restarted and counted. Data and
+// logs are kept on failure or with -keep DIR. To see the check fail, pass -at-least-once connect or
+// -at-least-once streams, which runs that application without transactions.
 func runExactlyOnce(ctx context.Context, s *suite.Suite, o LongOptions) (err error) {
 	if s.Java, err = tools.FindJava(ctx, s.Dir, o.ClassPath); err != nil {
 		return err
@@ -127,8 +127,8 @@ func (r *exactlyOnceRun) run(ctx context.Context, o LongOptions) error {
 	if err := r.startApplications(ctx); err != nil {
 		return err
 	}
-	r.logf("both applications have committed; killing processes for %v", o.Duration)
-	for end := time.Now().Add(o.Duration); time.Now().Before(end); {
+	r.logf("both applications have committed; killing processes for at least %v", o.Duration)
+	for end := time.Now().Add(o.Duration); time.Now().Before(end) || !r.killedEnough(); {
 		next := time.Now().Add(killIntervalMin + rand.N(killIntervalMax-killIntervalMin))
 		if err := r.killOne(ctx); err != nil {
 			return err
@@ -146,21 +146,15 @@ func (r *exactlyOnceRun) run(ctx context.Context, o LongOptions) error {
 	r.logf("caught up; kill -9: nodes %d, %d of %s, %d of %s; unprompted exits: %s %d, %s %d",
 		r.nodeKills, r.connect.kills, ConnectName, r.streams.kills, StreamsName,
 		ConnectName, r.connect.failures, StreamsName, r.streams.failures)
-	if err := r.verify(ctx, ends); err != nil {
-		return err
-	}
-	return enoughKills(r.nodeKills, r.connect.kills, r.streams.kills)
+	return r.verify(ctx, ends)
 }
 
-// enoughKills fails unless the nodes and each application were killed at least twice. An
-// application is killed only after it has committed, so a second kill proves progress between
-// kills.
-func enoughKills(node, connect, streams int) error {
-	if min(node, connect, streams) < 2 {
-		return errors.New("some processes were not killed twice, so the run shows no progress between " +
-			"kills; increase -time")
-	}
-	return nil
+// killedEnough reports whether the nodes and each application were killed at least twice, and a
+// transaction of each application was aborted. An application is killed only after it has
+// committed, so a second kill proves progress between kills.
+func (r *exactlyOnceRun) killedEnough() bool {
+	killedTwice := min(r.nodeKills, r.connect.kills, r.streams.kills) >= 2
+	return killedTwice && r.connect.aborted && r.streams.aborted
 }
 
 // killOne kills and restarts a node, or an application that has committed since it started.

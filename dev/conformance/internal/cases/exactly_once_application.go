@@ -82,6 +82,10 @@ type application struct {
 	started time.Time
 	// failures counts the exits and task failures that were not caused by a kill.
 	kills, failures int
+	// nextOffsets has the consumer's position in each partition of topic.
+	nextOffsets [countPartitions]int64
+	// aborted is set once the consumer has skipped aborted records in topic.
+	aborted bool
 }
 
 // newApplication prepares a Java program. Its main class receives the path of a properties file,

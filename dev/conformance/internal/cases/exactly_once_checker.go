@@ -180,7 +180,7 @@ func (o *outcomes) check(recordsRead int) error {
 		return fmt.Errorf("markers commit %d records, and read_committed gives %d",
 			o.committed.records, recordsRead)
 	case o.aborted.records == 0:
-		return errors.New("inconclusive: nothing was aborted; increase -time")
+		return errors.New("nothing was aborted, although read_committed skipped records")
 	}
 	return nil
 }

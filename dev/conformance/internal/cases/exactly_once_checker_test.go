@@ -3,6 +3,8 @@ package cases
 import (
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // wantError checks that err contains want, or is nil if want is empty.
@@ -83,9 +85,31 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-func TestTooFewKillsFail(t *testing.T) {
-	wantError(t, enoughKills(2, 2, 2), "")
-	for _, kills := range [][3]int{{0, 9, 9}, {9, 1, 9}, {9, 9, 1}} {
-		wantError(t, enoughKills(kills[0], kills[1], kills[2]), "no progress")
+func TestKillsContinueUntilTheRunIsConclusive(t *testing.T) {
+	r := &exactlyOnceRun{nodeKills: 2,
+		connect: &application{topic: "lines", kills: 2},
+		streams: &application{topic: "counts", kills: 2}}
+	for _, record := range []*kgo.Record{
+		{Topic: "lines", Offset: 3},
+		{Topic: "counts", Offset: 0},
+		{Topic: "counts", Offset: 1},
+		{Topic: "counts", Partition: 1, Offset: 0},
+		{Topic: "counts", Offset: 2},
+	} {
+		r.noticeAborts(record)
+	}
+	if r.killedEnough() {
+		t.Error("the kills end without an abort in counts")
+	}
+	r.noticeAborts(&kgo.Record{Topic: "counts", Partition: 1, Offset: 2})
+	if !r.killedEnough() {
+		t.Error("the kills continue after an abort in each topic")
+	}
+	for _, kills := range []*int{&r.nodeKills, &r.connect.kills, &r.streams.kills} {
+		*kills = 1
+		if r.killedEnough() {
+			t.Error("the kills end before a second one")
+		}
+		*kills = 2
 	}
 }

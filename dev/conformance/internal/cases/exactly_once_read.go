@@ -40,8 +40,21 @@ func (r *exactlyOnceRun) consume() error {
 		if !record.Attrs.IsControl() && record.Timestamp.After(r.newest[record.Topic]) {
 			r.newest[record.Topic] = record.Timestamp
 		}
+		r.noticeAborts(record)
 	}
 	return nil
+}
+
+// noticeAborts looks for a gap before a record or marker. Only aborted records leave one.
+func (r *exactlyOnceRun) noticeAborts(record *kgo.Record) {
+	a := r.streams
+	if record.Topic == r.connect.topic {
+		a = r.connect
+	}
+	if record.Offset > a.nextOffsets[record.Partition] {
+		a.aborted = true
+	}
+	a.nextOffsets[record.Partition] = record.Offset + 1
 }
 
 // checkRecord passes the next record of a read_committed consumer to a checker.

@@ -16,9 +16,7 @@ func groupCases() []suite.Case {
 	all := []suite.Case{
 		{Name: "groups/mixed", Run: mixedGroup},
 		{Name: "groups/upgrade", Run: upgradedGroup},
-		{Name: "groups/kill-9", Run: func(ctx context.Context, s *suite.Suite) error {
-			return killUnderGroups(ctx, s, groupKillCount)
-		}},
+		{Name: "groups/kill-9", Run: killUnderGroups},
 	}
 	return append(all, groupToolCases()...)
 }

@@ -26,7 +26,7 @@ const (
 
 // killUnderGroups repeatedly kills the broker while groups of both protocols consume. No committed
 // offset may be lost, and every record must be consumed.
-func killUnderGroups(ctx context.Context, s *suite.Suite, kills int) error {
+func killUnderGroups(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
 		return suite.ErrExternal
 	}
@@ -56,7 +56,7 @@ func killUnderGroups(ctx context.Context, s *suite.Suite, kills int) error {
 		}
 	}
 	random := rand.New(rand.NewPCG(7, 8))
-	for kill := range kills {
+	for kill := range groupKillCount {
 		for _, r := range runs {
 			if err := r.awaitProgress(ctx); err != nil {
 				return fmt.Errorf("after %d kills: %w", kill, err)

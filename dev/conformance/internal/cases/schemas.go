@@ -32,9 +32,7 @@ func schemaCases() []suite.Case {
 			serializerProgram{"confluent.js", tools.InstallNodeSerializers, 8}),
 		client("kafkajs", serializerProgram{"kafkajs.js", tools.InstallNodeSerializers, 2}),
 		{Name: "schemas/franz-go", Run: withRegistry(franzSubjects)},
-		{Name: "schemas/kill-9", Run: func(ctx context.Context, s *suite.Suite) error {
-			return runSchemasKill(ctx, s, 10)
-		}},
+		{Name: "schemas/kill-9", Run: runSchemasKill},
 	}
 }
 

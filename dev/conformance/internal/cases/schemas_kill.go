@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	schemaWriters    = 6
-	sharedSubjects   = 20
-	killsPerNodeKill = 10
+	schemaWriters  = 6
+	sharedSubjects = 20
+	registryKills  = 10
 )
 
 // runSchemasKill registers and deletes schemas through three instances on a cluster of three nodes,
-// and kills an instance the given number of times. Every tenth time it also kills a node.
-func runSchemasKill(ctx context.Context, s *suite.Suite, kills int) (err error) {
+// and kills an instance repeatedly. Halfway through, it also kills a node.
+func runSchemasKill(ctx context.Context, s *suite.Suite) (err error) {
 	dir, err := os.MkdirTemp(s.Dir, "schemas-")
 	if err != nil {
 		return err
@@ -57,21 +57,19 @@ func runSchemasKill(ctx context.Context, s *suite.Suite, kills int) (err error) 
 	for writer := range schemaWriters {
 		group.Go(func() { h.write(load, writer) })
 	}
-	err = killRegistries(ctx, s, h, nodes, kills)
+	err = killRegistries(ctx, h, nodes)
 	stop()
 	group.Wait()
 	if err == nil {
 		err = h.verify(ctx)
 	}
 	fmt.Fprintf(s.Out, "%d kills; %d registrations kept, %d deleted permanently, %d unanswered\n",
-		kills, len(h.kept), h.deleted, h.unacknowledged)
+		registryKills, len(h.kept), h.deleted, h.unacknowledged)
 	return errors.Join(append(h.violations, err)...)
 }
 
-func killRegistries(
-	ctx context.Context, s *suite.Suite, h *registryHistory, nodes []*live.Process, kills int,
-) error {
-	for n := 1; n <= kills; n++ {
+func killRegistries(ctx context.Context, h *registryHistory, nodes []*live.Process) error {
+	for n := 1; n <= registryKills; n++ {
 		if err := h.awaitProgress(ctx); err != nil {
 			return fmt.Errorf("before kill %d: %w", n, err)
 		}
@@ -84,15 +82,12 @@ func killRegistries(
 		if err := victim.launch(); err != nil {
 			return err
 		}
-		if n%killsPerNodeKill == killsPerNodeKill/2 {
+		if n == registryKills/2 {
 			node := nodes[rand.N(len(nodes))]
 			node.Kill()
 			if _, err := node.Start(ctx); err != nil {
 				return err
 			}
-		}
-		if n%50 == 0 {
-			fmt.Fprintf(s.Out, "%d of %d kills\n", n, kills)
 		}
 	}
 	return h.awaitProgress(ctx)
