@@ -28,6 +28,7 @@ var dependencies = map[string]string{
 	// The system, programs and metrics.
 	"golang.org/x/sys": "netio diskio client/rawconn connect/file jepsen/process cmd dev",
 
+	"golang.org/x/text/encoding":           "core/metadata/config connect/file cmd",
 	"golang.org/x/term":                    "cmd dev",
 	"github.com/spf13/cobra":               "cmd dev",
 	"github.com/spf13/pflag":               "jepsen/measure cmd dev",

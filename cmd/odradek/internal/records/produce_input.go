@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"odradek/cmd/internal/cli"
-	"odradek/core/metadata/config"
 )
 
 // input is a file or stdin.
@@ -104,6 +103,7 @@ type scanner struct {
 	*lineReader
 	parser  *lineParser
 	isText  bool
+	isUTF16 bool
 	trimsCR bool
 }
 
@@ -112,9 +112,10 @@ func (p *lineParser) scan(in io.Reader) *scanner {
 	s := &scanner{parser: p, trimsCR: p.delimiter == "\n" && !p.importer.enabled &&
 		!bytes.ContainsRune(p.separator, '\r') && !bytes.ContainsRune(p.null, '\r')}
 	if !p.raw && utf8.ValidString(p.delimiter) && !strings.Contains(p.delimiter, "\x00") {
-		if in, s.isText = detectEncoding(in); !s.isText {
+		in = s.decode(in)
+		if !s.isText {
 			p.notes.binary.Store(true)
-		} else if _, converted := in.(*utf16Reader); converted && !p.importer.enabled {
+		} else if s.isUTF16 && !p.importer.enabled {
 			p.notes.utf16.Store(true)
 		}
 	}
@@ -128,6 +129,10 @@ func (s *scanner) next() ([]byte, error) {
 		line, err := s.lineReader.next()
 		if err != nil {
 			return nil, err
+		}
+		if s.isUTF16 && bytes.ContainsAny(line, notUTF16) {
+			s.lines-- // the caller locates an error after the last line that was read
+			return nil, errUTF16
 		}
 		if s.isText {
 			if line = s.trim(line); len(line) == 0 && s.unterminated {
@@ -154,8 +159,8 @@ func (s *scanner) trim(line []byte) []byte {
 	p, text := s.parser, line
 	// Concatenated files have a mark at the start of later lines too.
 	if s.lines == 1 || p.delimiter == "\n" || p.delimiter == "\r\n" {
-		for bytes.HasPrefix(text, []byte(config.MarkUTF8)) {
-			text = text[len(config.MarkUTF8):]
+		for bytes.HasPrefix(text, []byte(byteOrderMark)) {
+			text = text[len(byteOrderMark):]
 		}
 	}
 	hasMark, hasCR := len(text) < len(line), false

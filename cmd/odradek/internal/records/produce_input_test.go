@@ -44,7 +44,8 @@ func TestScan(t *testing.T) {
 		{&produce{}, "\ufeff", ""},
 		{&produce{}, wide + wide, "a|a|"},
 		{&produce{}, "\x89PNG\r\n\x1a\n\x00", "\x89PNG\r|\x1a|\x00|"},
-		{&produce{}, "\xff\xfe\x00\x01\r\n", "\xff\xfe\x00\x01\r|"},
+		{&produce{raw: true}, "\xff\xfe\x00\x01\r\n", "\xff\xfe\x00\x01\r|"},
+		{&produce{}, "a", "a|"},
 		{&produce{raw: true}, "\ufeffa\r\n\n", "\ufeffa\r||"},
 		{&produce{}, "\x08\x96\x01\x10\r\n\x1b[0m\x01\r\n", "\x08\x96\x01\x10\r|\x1b[0m\x01|"},
 		{&produce{separator: `\x10`}, "a\x10b\r\n", "a\x10b|"},
@@ -79,7 +80,7 @@ func TestChangesAreReportedEvenIfQuiet(t *testing.T) {
 }
 
 func TestInvalidUTF16(t *testing.T) {
-	for _, tail := range []string{"b", "\x00\xd8", "\x00\xd8b\x00", "\x00\xdc\n\x00"} {
+	for _, tail := range []string{"b", "\x00\xd8", "\x00\xd8b\x00", "\x00\xdc\n\x00", "\x00\x00"} {
 		lines, err := scanAll(t, &produce{}, strings.NewReader(inUTF16("a\n", binary.LittleEndian)+tail))
 		if len(lines) != 1 || !errors.Is(err, errUTF16) {
 			t.Errorf("%q: got %q, %v", tail, lines, err)
@@ -89,12 +90,12 @@ func TestInvalidUTF16(t *testing.T) {
 
 // Text has the same lines in every encoding, however it is split into reads.
 func FuzzScan(f *testing.F) {
-	f.Add("ü😀\r\n\n\u0a0d\u0d0a\ufffd")
+	f.Add("ü😀\r\n\n\u0a0d\u0d0a")
 	f.Fuzz(func(t *testing.T, text string) {
 		if lines, _ := scanAll(t, &produce{}, strings.NewReader(text)); len(lines) > len(text) {
 			t.Errorf("got %d lines", len(lines))
 		}
-		if text = "a" + text; !utf8.ValidString(text) || strings.Contains(text, "\x00") {
+		if text = "a" + text; !utf8.ValidString(text) || strings.ContainsAny(text, notUTF16) {
 			return
 		}
 		want, _ := scanAll(t, &produce{}, strings.NewReader(text))

@@ -3,8 +3,12 @@ package logfile
 import (
 	"bytes"
 	"encoding/binary"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 // Encoding is a character encoding, and an index of EncodingNames.
@@ -25,8 +29,14 @@ const (
 var EncodingNames = []string{
 	"UTF-8", "ISO-8859-1", "windows-1252", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"}
 
-// windows1252 has the characters 0x80 to 0x9f, where the encoding differs from ISO-8859-1.
-var windows1252 = []rune("€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ")
+var charsets = [...]encoding.Encoding{
+	Latin1:      charmap.ISO8859_1,
+	Windows1252: charmap.Windows1252,
+	UTF16LE:     unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
+	UTF16BE:     unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+	UTF32LE:     utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM),
+	UTF32BE:     utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM),
+}
 
 var byteOrderMarks = [...]string{
 	UTF8: "\xef\xbb\xbf", UTF16LE: "\xff\xfe", UTF16BE: "\xfe\xff",
@@ -91,21 +101,6 @@ func (e Encoding) decode(text []byte) string {
 	if e == UTF8 {
 		return string(text)
 	}
-	width := e.Width()
-	decoded := make([]byte, 0, len(text))
-	for ; len(text) >= width; text = text[width:] {
-		r := e.unit(text)
-		if e == Windows1252 && r >= 0x80 && r < 0xa0 {
-			r = windows1252[r-0x80]
-		} else if width == 2 && utf16.IsSurrogate(r) && len(text) >= 4 {
-			if r = utf16.DecodeRune(r, e.unit(text[2:])); r != utf8.RuneError {
-				text = text[2:]
-			}
-		}
-		decoded = utf8.AppendRune(decoded, r)
-	}
-	if len(text) > 0 {
-		decoded = utf8.AppendRune(decoded, utf8.RuneError)
-	}
+	decoded, _ := charsets[e].NewDecoder().Bytes(text) // these decoders never fail
 	return string(decoded)
 }
