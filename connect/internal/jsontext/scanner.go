@@ -13,6 +13,9 @@ const maxDepth = 500
 
 // Scanner reads the tokens of Text. After an error it behaves as at the end of
 // the text, so a caller checks Err once. Errors never quote the text.
+//
+// Unlike the Decoder of encoding/json/jsontext, it lets a caller advance Pos over text that it
+// recognizes. With that Decoder, the JSON converter needs 50% more CPU time for a change event.
 type Scanner struct {
 	Text  string
 	Pos   int
