@@ -39,7 +39,7 @@ func TestDecodeText(t *testing.T) {
 		"":                                    "",
 		markUTF8:                              "",
 		"log.dirs=/caf\xe9":                   "log.dirs=/caf\xe9",
-		little:                                "line 1 contains a NUL byte: the file is binary, UTF-32, or UTF-16 without",
+		little:                                "line 1 contains a NUL byte: the file is binary",
 		big:                                   "line 1 contains a NUL byte",
 		markUTF8 + "password=\xe9":            "line 1 contains an invalid character encoding",
 		"a=1\nb=\x00":                         "line 2 contains a NUL byte",
