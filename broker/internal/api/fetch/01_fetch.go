@@ -405,7 +405,7 @@ func (f *fetch) mustRespond() bool {
 // partition that has advanced since the last read wakes the fetch immediately.
 func (f *fetch) wait() {
 	f.enter(waiting)
-	f.poll.waits++
+	f.poll.hasWaited = true
 	if f.isEmpty() {
 		f.beginWait(f.poll.deadline.Plus(emptyFetchDelay))
 	} else {

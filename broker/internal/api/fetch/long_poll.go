@@ -16,7 +16,8 @@ import (
 // the poll does. The delay adds no latency, because records wake a fetch immediately.
 const emptyFetchDelay = 5 * time.Millisecond
 
-// expired is a deadline that has passed, and that nothing postpones.
+// expired is a deadline that has passed, and that nothing postpones. It never reaches a timer,
+// because mustRespond ends the fetch first.
 const expired kafka.Instant = math.MinInt64
 
 // longPoll is the part of a fetch that waits for records.
@@ -24,8 +25,8 @@ type longPoll struct {
 	// deadline is ordinarily max_wait after began, the arrival of the request.
 	began, deadline kafka.Instant
 	timer           *task.Timer
-	// waits counts the calls of fetch.wait.
-	waits int
+	// hasWaited is set by the first wait.
+	hasWaited bool
 	// parkedLeg is set in the states parked and recalled.
 	parkedLeg *fetchLeg
 }

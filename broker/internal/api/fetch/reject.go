@@ -34,6 +34,3 @@ func (f *fetch) rejectEach(r runner, code kafka.ErrorCode) waitReason {
 	f.reply.response.Error = code
 	return f.send(r)
 }
-
-// hasTopicIDs reports whether the request identifies topics by ID instead of by name.
-func (f *fetch) hasTopicIDs() bool { return f.raw.Header.Version >= 13 }

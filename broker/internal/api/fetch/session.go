@@ -238,3 +238,6 @@ func (f *fetch) listMember(p *fetchsession.Partition) {
 	}
 	f.addEntry(name, p.Wanted)
 }
+
+// hasTopicIDs reports whether the request identifies topics by ID instead of by name.
+func (f *fetch) hasTopicIDs() bool { return f.raw.Header.Version >= 13 }

@@ -61,7 +61,7 @@ func (f *fetch) isAbandoned() bool {
 // mustRest reports whether to pause before waiting. A consumer's wide fetch does so if it was woken
 // by too few bytes. Otherwise it would read all of its partitions again for each record.
 func (f *fetch) mustRest() bool {
-	return f.poll.waits > 0 && f.handler.isWide(len(f.entries)) && !f.isFollower()
+	return f.poll.hasWaited && f.handler.isWide(len(f.entries)) && !f.isFollower()
 }
 
 // rest continues the fetch after a pause that grows with its partitions.
