@@ -106,8 +106,9 @@ func (s Stamp) Deployment(log ID, hash string) (deployment int64, otherHash bool
 	return int64((value &^ reorderedFlag) >> 32), uint32(value) != checksum([]byte(hash))
 }
 
-// Reordered marks an offset after which some records have been processed already. Version 0.4 would
-// process them again. It takes the mark for a later deployment instead, and waits.
+// Reordered marks an offset after which some records have been processed already. It fences an
+// instance of release 0.4, which cannot be rejected and would process them again: that takes the
+// mark for a later deployment, and waits.
 func (s Stamp) Reordered() Stamp {
 	s = slices.Clone(s)
 	for rest := s; len(rest) >= entryBytes; rest = rest[entryBytes:] {

@@ -7,12 +7,9 @@ import (
 	"odradek/connect/internal/extension"
 )
 
-// Beyond these numbers of partitions, the worker's additions may not fit into a journal slot.
-// Without witnesses, a file is compared with its topic only by the timestamp of the last record.
-const (
-	exactTokensMax = 650
-	witnessesMax   = 1800
-)
+// witnessesMax is the number of partitions whose witnesses fit into a journal slot. Without them, a
+// file is compared with its topic only by the timestamp of the last record.
+const witnessesMax = 1800
 
 var _ extension.EvidenceKeeper = (*fileSink)(nil)
 
@@ -33,12 +30,8 @@ func (s *fileSink) addEvidence(offsets []progress) {
 			continue
 		}
 		p.Witness = s.worker.Witness(p.partition(), p.Offset)
-		stored := s.worker.GroupMetadata(p.partition())
-		if len(offsets) <= exactTokensMax && strings.TrimSpace(stored) == p.Token {
-			p.Token = stored
-		}
 	}
 }
 
-// receipt returns Token without the worker's white space.
+// receipt returns Token without the white space that releases 0.4 to 0.6 have appended.
 func (p progress) receipt() string { return strings.TrimSpace(p.Token) }

@@ -44,8 +44,8 @@ type progress struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
-	// Token is stored as all the metadata that the group had during the append, because version 0.3
-	// uses Offset only if the two are equal. byPartition reduces it to the token.
+	// Token is the metadata that the group had during the append. byPartition reduces it to the
+	// token.
 	Token string `json:"token"`
 	// Timestamp is that of the record before Offset, in milliseconds, or 0 if it is unknown.
 	Timestamp int64 `json:"timestamp,omitempty"`

@@ -284,18 +284,13 @@ func TestPathChangesToAnExistingFile(t *testing.T) {
 	f.writeUntil(2, "header\n1\n")
 }
 
-func TestTaskMovesToVersion03AndBack(t *testing.T) {
+func TestJournalOfAnEarlierReleaseHasAStampedToken(t *testing.T) {
 	f := newFixture(t)
 	f.writeUntil(1, "0\n")
 	f.commit()
 	f.writeUntil(2, "0\n1\n")
-	e, err := f.sink.journal.read(doneSlot)
-	stored := f.GroupMetadata(f.group.TopicPartition)
-	if suite.NoError(f, err); e.Offsets[0].Token != stored {
-		t.Fatalf("version 0.3 would ignore %+v, since the group has %q", e, stored)
-	}
 	f.shell("echo 2 >>out")
-	offsets := []progress{{Offset: 3, Token: stored}}
+	offsets := []progress{{Offset: 3, Token: f.group.Metadata + "\n\t"}}
 	suite.NoError(f, f.sink.journal.finish(entry{Offsets: offsets}))
 	f.restart()
 	f.writeUntil(4, "0\n1\n2\n3\n")
@@ -326,17 +321,12 @@ func (f *fixture) GapEnd(connect.TopicPartition) int64 { return 0 }
 
 func (f *fixture) LogStart(connect.TopicPartition) (int64, error) { return 0, nil }
 
-func (f *fixture) GroupMetadata(connect.TopicPartition) string { return f.group.Metadata + "\n\t" }
-
 func TestJournalHasTheEvidenceOfAnUncommittedAppend(t *testing.T) {
 	f, p := newFixture(t), connect.TopicPartition{}
 	f.writeUntil(1, "0\n")
 	f.commit()
 	f.writeUntil(2, "0\n1\n")
 	f.restart()
-	if got := suite.Must(f.sink.journal.read(doneSlot)).Offsets[0].Token; got != f.GroupMetadata(p) {
-		t.Errorf("version 0.3 would repeat the append of %q", got)
-	}
 	if got := f.sink.StoredWitness(p); got != "2" {
 		t.Errorf("got the witness %q", got)
 	}

@@ -105,12 +105,7 @@ func (s *source) noteRetention(p *partition) {
 // advanceCaughtUp moves caughtUpMillis to a goal that the partition has reached, if that is due.
 func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal) {
 	s.noteRetention(p)
-	retention := int64(gateway.TombstoneMillisDefault) // the topic may be compacted later
-	if p.lowestRetention != nil {
-		retention = *p.lowestRetention
-	}
-	due := reached.millis-p.caughtUpMillis > retention/advancesPerRetention
-	if !due || !p.consuming || p.caughtUpMillis == 0 {
+	if !s.isAdvanceDue(p, reached.millis) || !p.consuming || p.caughtUpMillis == 0 {
 		return
 	}
 	log := s.source.Log(p.Topic, p.Partition)
@@ -126,4 +121,16 @@ func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal
 	p.lowestRetention = nil
 	s.noteRetention(p)
 	s.storePosition(p, connect.NoOffset)
+}
+
+// isAdvanceDue reports whether to move caughtUpMillis to a time.
+func (s *source) isAdvanceDue(p *partition, millis int64) bool {
+	retention := int64(gateway.TombstoneMillisDefault) // the topic may be compacted later
+	if p.lowestRetention != nil {
+		retention = *p.lowestRetention
+	}
+	if s.tombstoneMillis[p.Topic] > retention {
+		return millis > p.caughtUpMillis // an operator raises the setting before a long stop
+	}
+	return millis-p.caughtUpMillis > retention/advancesPerRetention
 }

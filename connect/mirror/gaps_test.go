@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/client/gateway"
 	"odradek/connect"
 	"odradek/core/protocol/ancestry"
 )
@@ -22,5 +23,20 @@ func TestRecoveryGapIsNoSignOfCompaction(t *testing.T) {
 		if (err != nil) != wantRequest {
 			t.Errorf("offsets 100 and %d: got %v", last, err)
 		}
+	}
+}
+
+func TestRaisedRetentionAppliesOnceCaughtUp(t *testing.T) {
+	const day = gateway.TombstoneMillisDefault
+	s := &source{tombstoneMillis: map[string]int64{"t": day}}
+	p := &partition{TopicPartition: connect.TopicPartition{Topic: "t"},
+		position: position{caughtUpMillis: 1}}
+	s.noteRetention(p)
+	if s.isAdvanceDue(p, 2) {
+		t.Error("an advance is due after 1 ms")
+	}
+	s.tombstoneMillis["t"] = 7 * day
+	if !s.isAdvanceDue(p, 2) {
+		t.Error("an advance is not due after the retention was raised")
 	}
 }

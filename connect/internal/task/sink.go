@@ -43,9 +43,8 @@ type sinkSession struct {
 	marks     map[gateway.TopicPartition]lossMark
 
 	continuities     map[gateway.TopicPartition]*continuity
-	groupMetadata    map[gateway.TopicPartition]string // as the brokers store it
-	tombstoneMillis  map[string]int64                  // by topic, since the last discovery
-	reviewAt         time.Time                         // see reviewStalls
+	tombstoneMillis  map[string]int64 // by topic, since the last discovery
+	reviewAt         time.Time        // see reviewStalls
 	warnedOfMetadata bool
 
 	unflushed                bool // a position has moved since the last flush
@@ -100,7 +99,6 @@ func (r *sinkRunner) newSession() *sinkSession {
 	s.marks = map[gateway.TopicPartition]lossMark{}
 	s.continuities = map[gateway.TopicPartition]*continuity{}
 	s.tombstoneMillis = map[string]int64{}
-	s.groupMetadata = map[gateway.TopicPartition]string{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},

@@ -292,7 +292,6 @@ func TestWitnessesOfManyPartitionsAreCommittedInParts(t *testing.T) {
 	var commits commitLog
 	s := (&scriptedLog{}).session(&continuity{witness: witness{Next: 1}}, 1)
 	s.producer = &commits
-	s.groupMetadata = map[gateway.TopicPartition]string{}
 	suite.NoError(t, s.commitInParts(make([]gateway.Offset, partitions)))
 	if got := commits.counts; len(got) != 2 || got[0]+got[1] != partitions {
 		t.Errorf("got commits of %v offsets", got)

@@ -17,11 +17,6 @@ func (s *sinkSession) Witness(partition connect.TopicPartition, next int64) stri
 	return base64.RawStdEncoding.EncodeToString(raw)
 }
 
-// GroupMetadata implements extension.WorkerEvidence.
-func (s *sinkSession) GroupMetadata(p connect.TopicPartition) string {
-	return s.groupMetadata[gateway.TopicPartition(p)]
-}
-
 // GapEnd implements extension.WorkerEvidence.
 func (s *sinkSession) GapEnd(p connect.TopicPartition) int64 {
 	return s.continuities[gateway.TopicPartition(p)].gapEnd
@@ -35,12 +30,6 @@ func (s *sinkSession) LogStart(p connect.TopicPartition) (int64, error) {
 		return 0, err
 	}
 	return starts[0], nil
-}
-
-func (s *sinkSession) noteGroupMetadata(stored []gateway.Offset) {
-	for _, o := range stored {
-		s.groupMetadata[o.TopicPartition] = o.Metadata
-	}
 }
 
 // takeTargetWitnesses prefers the witnesses of a target that is ahead of the group.

@@ -63,7 +63,6 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 		return nil
 	}
 	offsets = s.withMarks(s.withWitnesses(offsets))
-	s.noteGroupMetadata(offsets)
 	result := s.producer.Commit(s.group.generation, offsets)
 	s.group.current = s.group.current && result.Outcome != gateway.Fenced
 	return result.Err

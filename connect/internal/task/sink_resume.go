@@ -178,7 +178,6 @@ func (s *sinkSession) fetchPositions() (err error) {
 	if s.committed, err = s.gateway.FetchOffsets(s.group.generation.Group, s.partitions); err != nil {
 		return err
 	}
-	s.noteGroupMetadata(s.committed)
 	if err := s.settleLosses(); err != nil {
 		return err
 	}

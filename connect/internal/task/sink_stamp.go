@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// stampDigits encode 2 bits each. They are JSON's white space, which the sinks of version 0.3
-	// ignore after their metadata, so a task can move to such a worker.
+	// stampDigits encode 2 bits each. They are JSON's white space, which a sink can ignore after its
+	// metadata.
 	stampDigits = " \t\r\n"
 	stampBytes  = 16 + 8 + 1
 	// notStarted replaces stamp.delivered in the starting offsets of auto.offset.reset=latest.

@@ -53,9 +53,6 @@ func (e *Engine) applyAssignment(j *join) (err error) {
 	share := assign.Share{Active: l.reindex(j.layout, a.Active),
 		Standby: l.reindex(j.layout, a.Standby), Warmup: l.reindex(j.layout, a.Warmup)}
 	e.setOrdered(a.Ordered)
-	if !a.Ordered && e.keepReordered(&share) {
-		j.stale = true
-	}
 	leaves := func(t *assigned) bool { return roleIn(share, t.index) != active }
 	if slices.ContainsFunc(e.running, leaves) {
 		err = e.commit() // no member receives these tasks until this one has rejoined without them

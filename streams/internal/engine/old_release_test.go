@@ -2,19 +2,12 @@ package engine_test
 
 import (
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/client/manifest"
-	"odradek/dev/testkit/suite"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"
-	"odradek/streams/internal/watermark"
 )
 
 // `make upgrade-previous` repeats the first two cases with release 0.3 itself.
@@ -25,54 +18,6 @@ func TestOldReleaseIsRejected(t *testing.T) {
 		"it leads running instances": func(f *fixture) { instanceOutlastsOldRelease(f, leadAs03) },
 		"release 0.6 admits it":      func(f *fixture) { instanceOutlastsOldRelease(f, admit03) },
 	})
-}
-
-// Release 0.4 cannot be rejected, and cannot continue a task that has processed records beyond its
-// committed offset. It gets such a task only once that is in offset order.
-func TestReorderedTaskMovesInOffsetOrder(t *testing.T) {
-	suite.LongOnly(t)
-	t.Parallel()
-	f := newFixture(t)
-	var lines []*kgo.Record
-	for i := range 1000 {
-		lines = append(lines, &kgo.Record{Topic: "lines", Key: fmt.Append(nil, i), Value: []byte("v"),
-			Timestamp: time.Unix(int64(i+1), 0)})
-	}
-	suite.NoError(f, f.client.ProduceSync(f.Context(), lines...).FirstErr())
-	var joined atomic.Bool
-	leader := f.newPeer(bystander(), editing(func(_ assign.Subscription, a *assign.Assignment) {
-		a.Ordered = !joined.Load()
-		if !a.Ordered {
-			a.Share = assign.Share{}
-		}
-	}))
-	topology := streams.NewTopology("app")
-	from(topology, "lines").Repartition("words", 3).Peek(func(_, _ string) {
-		//tidy:allow sleeping-test a slow handler makes the task commit in the middle of its input
-		time.Sleep(5 * time.Millisecond)
-	}).GroupByKey().Reduce("last", func(_, value string) string { return value })
-	isReordered := func() bool {
-		offsets, err := f.admin.FetchOffsets(f.Context(), "app")
-		suite.NoError(f, err)
-		for _, o := range offsets[repartition] {
-			metadata, _ := manifest.CutStamp(o.Metadata)
-			if _, progress := watermark.CutProgress(metadata, repartition); progress != nil {
-				return true
-			}
-		}
-		return false
-	}
-	in := f.start(topology, streams.Config{})
-	leader.admit()
-	f.await("a commit out of offset order", isReordered)
-	joined.Store(true)
-	leader.startJoin()
-	leader.finishJoin()
-	leader.serve()
-	in.awaitTasks(0, 0)
-	if isReordered() {
-		f.Error("a task was released out of offset order")
-	}
 }
 
 // leadAs03 leaves the fields that a leader of release 0.3 sends to a member without its layout.

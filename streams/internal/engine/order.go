@@ -8,7 +8,6 @@ import (
 
 	"odradek/client/gateway"
 	"odradek/client/manifest"
-	"odradek/streams/internal/assign"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 	"odradek/streams/internal/watermark"
@@ -131,7 +130,7 @@ func (e *Engine) setOrdered(ordered bool) {
 	case e.config.ArrivalOrder:
 	case !ordered && matters:
 		e.logger.Warn("repartitioned records are processed in arrival order while an instance has " +
-			"version 0.4 or Config.ArrivalOrder, so joins can miss rows and records can be late")
+			"Config.ArrivalOrder, so joins can miss rows and records can be late")
 	case ordered && !e.group.ordered && len(e.layout.loops) > 0:
 		e.logger.Warn("tasks wait for their own output to keep time order, which limits throughput; "+
 			"if they lag, call Stream.ArrivalOrder, or see Topology.PreferOrder",
@@ -141,19 +140,6 @@ func (e *Engine) setOrdered(ordered bool) {
 	for _, t := range e.running {
 		t.runner.SetOrdered(ordered)
 	}
-}
-
-// keepReordered adds the running tasks to share that version 0.4 could not continue yet, and
-// reports whether there are any. They move in a later rebalance, once they are in offset order.
-func (e *Engine) keepReordered(share *assign.Share) (kept bool) {
-	reordered := func(in *task.Input) bool { return in.Progress() != nil }
-	for _, t := range e.running {
-		if roleIn(*share, t.index) != active && slices.ContainsFunc(t.runner.Inputs(), reordered) {
-			share.Active = append(share.Active, t.index)
-			kept = true
-		}
-	}
-	return kept
 }
 
 // writersDiffer reports whether a topic that sub reads or writes has other lanes in two layouts.

@@ -34,8 +34,8 @@ const produceHelp = `Write each line of stdin or a file to a topic as one record
 
 Lines end with LF or CRLF. A byte-order mark is removed, and UTF-16 with such a mark is converted to
 UTF-8. A blank line is a record too, except with --key-separator, --json, --value-schema or
---skip-blank. --raw keeps every byte but the delimiter; use it for binary data. Input that has a NUL
-near its start is left unchanged. Give files of different encodings a --file each.
+--skip-blank. --raw keeps every byte but the delimiter; use it for binary data. Other input that has
+a NUL near its start is left unchanged. Give files of different encodings a --file each.
 
 --json imports the output of "odradek consume --json" or the console's JSON Lines export, with keys,
 values, headers and timestamps. Records keep their partitions if both topics have the same number,

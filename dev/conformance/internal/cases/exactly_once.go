@@ -117,6 +117,9 @@ func runExactlyOnce(ctx context.Context, s *suite.Suite, o LongOptions) (err err
 	return os.RemoveAll(r.dir)
 }
 
+// overtimeMax is how long the kills continue after their duration, until killedEnough.
+const overtimeMax = 10 * time.Minute
+
 func (r *exactlyOnceRun) run(ctx context.Context, o LongOptions) error {
 	if err := r.startCluster(ctx); err != nil {
 		return err
@@ -129,6 +132,9 @@ func (r *exactlyOnceRun) run(ctx context.Context, o LongOptions) error {
 	}
 	r.logf("both applications have committed; killing processes for at least %v", o.Duration)
 	for end := time.Now().Add(o.Duration); time.Now().Before(end) || !r.killedEnough(); {
+		if time.Since(end) > overtimeMax {
+			return errors.New("inconclusive: too few kills or aborted transactions")
+		}
 		next := time.Now().Add(killIntervalMin + rand.N(killIntervalMax-killIntervalMin))
 		if err := r.killOne(ctx); err != nil {
 			return err
