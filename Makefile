@@ -23,9 +23,8 @@ GO ?= go
 # Tests run at full size in every target but `test`. See dev/testkit/suite.
 export LONG_TESTS := 1
 
-# No limit on a test's wall time, which would make its verdict depend on the machine's load. dev/ci
-# ends a target that hangs, and in a terminal Ctrl-\ does. Both print the goroutines.
-export GOFLAGS := $(shell $(GO) env GOFLAGS) -timeout=0
+# This limit only ends a test that hangs. A tight one would make a verdict depend on the machine's load.
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -timeout=3h
 
 # For commands that only compile or analyze: less garbage collection, for more memory.
 GO_BATCH := GOGC=300 $(GO)

@@ -135,19 +135,20 @@ func isBroker(r image.Resource) bool { return r.Type == record.BrokerResource }
 
 // reconfigureNode applies the dynamic broker configs.
 func (s *Shard) reconfigureNode(next *image.Image) {
-	node, err := controller.ViewOf(s.ctx).At(next).Layers().Node()
+	layers := controller.ViewOf(s.ctx).At(next).Layers()
+	node, err := layers.Node()
 	if err != nil {
 		return
 	}
 	s.ctx.Node = &node
 	s.clientState.Configure()
 	if s.certificates != nil && s.ctx.Index() == 0 { //sim:unreached the simulator has no TLS
-		s.certificates.Configure(controller.ViewOf(s.ctx).At(next).Layers())
+		s.certificates.Configure(layers)
 	}
 	s.replication.SetThrottles(next)
-	s.scrubber.Configure(controller.ViewOf(s.ctx).At(next).Layers())
-	s.quotas.SetAcceptRates(controller.ViewOf(s.ctx).At(next).Layers())
-	s.sessions.OverrideConnectionLimits(controller.ViewOf(s.ctx).At(next).Layers())
+	s.scrubber.Configure(layers)
+	s.quotas.SetAcceptRates(layers)
+	s.sessions.OverrideConnectionLimits(layers)
 	s.sessions.LimitConnections()
 	s.partitions.ConfigureCleaner()
 }

@@ -15,7 +15,7 @@ import (
 // reference directly. It is a separate type so that these methods are not part of Shard's API.
 type callbacks struct{ shard *Shard }
 
-// ControllerImage implements access.Cluster.
+// ControllerImage implements authorize.Cluster.
 func (c callbacks) ControllerImage() *image.Image { return c.shard.cluster.ControllerImage() }
 
 // Dispatch implements session.Dispatcher.

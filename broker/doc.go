@@ -13,7 +13,7 @@
 //	groups        groups and their offsets
 //	transactions  transactions
 //	share         the delivery of records to share groups
-//	admin         configs, ACLs, quotas, credentials and log directories
+//	admin         configs, ACLs, quotas, credentials and the deletion of records
 //
 // The other components are in internal too:
 //
@@ -25,7 +25,7 @@
 //	dial          connections to other nodes
 //	coordination  routes groups and transactions to their coordinators
 //	persister     stores the state of share partitions
-//	logdirs       moves replicas between disks
+//	logdirs       describes the disks, and moves replicas between them
 //	timekeeper    checks the system clock against other nodes
 //
 // Two are importable, because tests elsewhere use them:

@@ -200,7 +200,7 @@ func (c *partitionChange) bestUnclean() kafka.BrokerID {
 			return kafka.NoBroker
 		}
 	}
-	established := slices.DeleteFunc(slices.Clone(c.replicas), c.isPartialCopy)
+	established := slices.DeleteFunc(slices.Clone(c.replicas), c.isPartialReplica)
 	if !c.endsRecovery && !slices.ContainsFunc(established, c.mayLead) {
 		// The topic accepts the loss of its latest records, not of all that are yet to be copied.
 		return kafka.NoBroker
@@ -223,8 +223,8 @@ func (c *partitionChange) bestUnclean() kafka.BrokerID {
 	return best
 }
 
-// isPartialCopy reports whether a reassignment is still filling a replica.
-func (c *partitionChange) isPartialCopy(id kafka.BrokerID) bool {
+// isPartialReplica reports whether a reassignment is still filling a replica.
+func (c *partitionChange) isPartialReplica(id kafka.BrokerID) bool {
 	hasCaughtUp := isCandidate(c.old, id) || slices.Equal(c.old.LastKnownELR, []kafka.BrokerID{id})
 	return slices.Contains(c.old.AddingReplicas, id) && !hasCaughtUp
 }
@@ -234,9 +234,9 @@ func (c *partitionChange) isPartialCopy(id kafka.BrokerID) bool {
 func (c *partitionChange) isUnproven(best kafka.BrokerID) bool {
 	wasCompared := func(id kafka.BrokerID) bool {
 		r, reported := c.reportOf(id)
-		return reported && r.Start < r.End && !c.isPartialCopy(id)
+		return reported && r.Start < r.End && !c.isPartialReplica(id)
 	}
-	return c.isPartialCopy(best) && !slices.ContainsFunc(c.replicas, wasCompared)
+	return c.isPartialReplica(best) && !slices.ContainsFunc(c.replicas, wasCompared)
 }
 
 // mostComplete returns the replica with the best reported log, or NoBroker. The last candidate wins

@@ -3,7 +3,7 @@
 //
 //	check       checks the history of a test for lost, duplicated and reordered records, and
 //	            (in its folders) the histories of groups, queues and transactions
-//	history     history files; history/checker checks one that any client has recorded
+//	history     the file format in which any program can record a history, and its checker
 //	oracle      request scripts, with the responses of Apache Kafka
 //	live        injects faults into real broker processes under load
 //	process     runs and measures child processes

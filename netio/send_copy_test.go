@@ -57,12 +57,12 @@ func sendHungFile(t *testing.T, world harness) {
 		}
 		response := []env.Chunk{{Bytes: content[:10]}, {File: hung, Position: 10, Length: 90},
 			{Bytes: content[100:200]}, {File: hung, Position: 200, Length: int64(len(content)) - 200}}
-		impatient := dial()
-		impatient.Send(response)
+		closedEarly := dial()
+		closedEarly.Send(response)
 		dial().Send(response)
 		suite.MustSucceed(hung.Close())
 		other := dial()
-		impatient.Close()
+		closedEarly.Close()
 		other.Send([]env.Chunk{{Bytes: oneByte}})
 		if !suite.Must(equal.Await(tk, kafka.Never, "the file")) {
 			t.Error("other bytes arrived")

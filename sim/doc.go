@@ -40,6 +40,7 @@
 //	client, gateway            Kafka clients
 //	internal/member            a member of a consumer group
 //	campaign                   the workloads and checks of `odradek sim run`
+//	seeds                      scenarios and recipes of past bugs, which tests replay
 //	testbed                    runs streams and connectors under faults
 //	internal/steptest          interrupts a cluster at every step
 //

@@ -34,5 +34,6 @@
 // The package never blocks or interprets records, and takes random numbers only from the Random
 // it is given.
 //
-// Read message.go, then node.go, follower.go and leader.go. See docs/internals/replication.md.
+// Read message.go, then node.go, follower.go and leader.go. An election is in prospective.go and
+// candidate.go. See docs/internals/replication.md.
 package raft

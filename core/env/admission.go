@@ -1,7 +1,7 @@
 package env
 
 // This file decides which frames a shard still receives when its buffers have reached
-// env.Options.BufferedBytesMax. The real and the simulated network share these rules.
+// Options.BufferedBytesMax. The real and the simulated network share these rules.
 //
 // A Produce request holds its memory until followers have fetched its records. If a full shard
 // stopped reading, it would never receive those fetches, or heartbeats and votes. A reserve above

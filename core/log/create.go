@@ -28,7 +28,7 @@ func Create(
 	l.incarnation = home.Journal.Unique()
 	err := l.checkInodes()
 	if err == nil {
-		err = l.makeDirectory()
+		err = l.createDirectory()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create log %s: %w", dir, err)
@@ -47,8 +47,8 @@ func Create(
 	return nil, err
 }
 
-// makeDirectory creates the log's directory, after moving aside any other of that name.
-func (l *Log) makeDirectory() error {
+// createDirectory creates the log's directory, after moving aside any other of that name.
+func (l *Log) createDirectory() error {
 	disk, dir := l.home.Disk, l.chain.Dir
 	err := disk.MakeDir(dir)
 	if errors.Is(err, env.ErrExist) {

@@ -50,7 +50,7 @@ func (l *Log) ensureDirectory() error {
 		return nil
 	}
 	l.home.newDirectories++
-	if err := l.makeDirectory(); err != nil {
+	if err := l.createDirectory(); err != nil {
 		return err
 	}
 	if err := c.CreateFiles(l.partition.Topic); err != nil {

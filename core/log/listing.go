@@ -8,7 +8,7 @@ import (
 )
 
 // This file decides from a partition's files and Kafka's checkpoints whether its log has
-// lost records. Recovery uses it for logs without a saved log.State, and dump-log for any log.
+// lost records. Recovery uses it for logs without a saved State, and dump-log for any log.
 // A log that lacks only its oldest segments stays online; see CheckStart.
 //
 // It reports a loss only with positive evidence. A gap in the offsets is not enough, because

@@ -39,7 +39,7 @@ RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./dev/ci && exec bin/ci -dir bin/_
 	$(if $(findstring i,$(firstword -$(MAKEFLAGS))),$(error omit -i: it would record failures as passes))
 
 gate:
-	@$(RUN_TIER) -foreground '$(SMOKE)' -background '$(STATIC) smoke-seeds'
+	@$(RUN_TIER) -foreground '$(SMOKE)' -background '$(STATIC) smoke-seeds' -timeout 40m
 
 affected:
 	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND) portable-tests' -background '$(LONG_BACKGROUND)' \

@@ -48,8 +48,8 @@ func isDeterministic(dir string) bool {
 	if under(dir, "streams/internal") {
 		return !isTestSupport(dir)
 	}
-	if under(dir, "core/base") {
-		return false // it formats and parses text for tools too, with floats and regular expressions
+	if under(dir, "core/base/readable", "core/base/units") {
+		return false // they format and parse text for tools too, with floats and regular expressions
 	}
 	return inBroker(dir) || under(dir, "client/admin/restore", "client/gateway/calls",
 		"schema/registry/state", "schema/registry/instance", "lab/protocols")

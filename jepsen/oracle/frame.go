@@ -23,11 +23,11 @@ type frame struct {
 	tags         []byte
 	body         []byte
 
-	length      *int64 // if set, overrides the length prefix
-	replyAs     int16  // the version in which to decode the response
-	expectReply bool
-	cut         int64
-	request     string // the text of the `post` statement that sent the frame, if any
+	length       *int64 // if set, overrides the length prefix
+	replyAs      int16  // the version in which to decode the response
+	expectReply  bool
+	omittedBytes int64
+	request      string // the text of the `post` statement that sent the frame, if any
 }
 
 // newFrame builds a frame from the statement's body and edits. Normally it is an error for the body
@@ -150,7 +150,7 @@ func (f *frame) apply(e edit, s *scope) error {
 	case "length":
 		f.length = &number
 	case "cut":
-		f.cut = number
+		f.omittedBytes = number
 	default:
 		return errors.New("unknown edit")
 	}
@@ -219,10 +219,10 @@ func (f *frame) encode() ([]byte, error) {
 		out = append(out, f.tags...)
 	}
 	out = append(out, f.body...)
-	if f.cut < 0 || f.cut > int64(len(out)-4) {
-		return nil, fmt.Errorf("cannot cut %d bytes from a frame of %d", f.cut, len(out)-4)
+	if f.omittedBytes < 0 || f.omittedBytes > int64(len(out)-4) {
+		return nil, fmt.Errorf("cannot cut %d bytes from a frame of %d", f.omittedBytes, len(out)-4)
 	}
-	out = out[:int64(len(out))-f.cut]
+	out = out[:int64(len(out))-f.omittedBytes]
 	length := int64(len(out) - 4)
 	if f.length != nil {
 		length = *f.length

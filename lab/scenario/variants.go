@@ -17,6 +17,8 @@ type Protocol struct {
 
 	// brokerSettings are the Settings, validated and with canonical values.
 	brokerSettings []Setting
+	// applied has the names of the variants that have been applied.
+	applied []string
 }
 
 // Has reports whether a protocol, which is nil for the default, names this variant. The Base of a
@@ -94,6 +96,10 @@ func (p *Protocol) apply(names string, known []protocols.Variant) error {
 		if name == protocols.Default {
 			return fmt.Errorf("%s cannot be combined with a variant; remove it", protocols.Default)
 		}
+		if slices.Contains(p.applied, name) {
+			continue // a shared base would undo the first variant that builds on it
+		}
+		p.applied = append(p.applied, name)
 		v := known[i]
 		if v.Base != "" && v.Base != protocols.Default {
 			// A base is an earlier variant, so there is no cycle.

@@ -46,12 +46,12 @@ func TestCheckVariants(t *testing.T) {
 func TestOwnVariants(t *testing.T) {
 	const lag = "replica.lag.time.max.ms"
 	own := []protocols.Variant{
-		{Name: "impatient", Summary: "a short lag", Base: "kafka-4", Apply: withSetting(lag + "=5s")},
-		{Name: "both", Base: "majority+impatient"},
+		{Name: "short-lag", Summary: "a short lag", Base: "kafka-4", Apply: withSetting(lag + "=5s")},
+		{Name: "both", Base: "majority+short-lag"},
 	}
 	suite.NoError(t, CheckVariants(own))
 
-	text := "variant both+no-pre-vote\nset " + lag + "=7s\nexpect lost == 0 fails-under=impatient"
+	text := "variant both+no-pre-vote\nset " + lag + "=7s\nexpect lost == 0 fails-under=short-lag"
 	scope := suite.Must(Parse("test", text, nil, own...)).Scope
 	p := scope.Protocol
 	if p.Commit == nil || !p.NoPreVote || !p.Has("both") || p.Has("majority") {
@@ -64,10 +64,26 @@ func TestOwnVariants(t *testing.T) {
 	}
 
 	_, err := Parse("test", "variant bth", nil, own...)
-	if err == nil || !strings.HasSuffix(err.Error(), "impatient           a short lag\n  both") {
+	if err == nil || !strings.HasSuffix(err.Error(), "short-lag           a short lag\n  both") {
 		t.Errorf("the error does not list the program's variants: %v", err)
 	}
 	if _, err := Parse("test", "variant both", nil); err == nil {
 		t.Error("a variant outlives the call that has received it")
+	}
+}
+
+func TestASharedBaseIsAppliedOnce(t *testing.T) {
+	var applied []string
+	variant := func(name, base string) protocols.Variant {
+		note := func(*protocols.Protocol) { applied = append(applied, name) }
+		return protocols.Variant{Name: name, Base: base, Apply: note}
+	}
+	own := []protocols.Variant{variant("base", ""), variant("a", "base"), variant("b", "base"),
+		{Name: "both", Base: "a+b"}}
+	suite.NoError(t, CheckVariants(own[:3]))
+	before := len(applied)
+	suite.NoError(t, CheckVariants(own))
+	if got := strings.Join(applied[2*before:], " "); got != "base a b" {
+		t.Errorf("the variant both applies %q", got)
 	}
 }

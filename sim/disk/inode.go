@@ -167,7 +167,7 @@ func (n *inode) truncate(size int64) {
 	assert.That(n.pinnedEnd() <= size, "a pinned file range is never truncated")
 	keep := pagesOf(size)
 	for i := keep; i < len(n.cache); i++ {
-		n.cut(i)
+		n.discardPage(i)
 	}
 	if rest := size % pageSize; rest != 0 && n.cache[keep-1] != nil {
 		g, err := n.writable(keep-1, false)
@@ -187,7 +187,7 @@ func (n *inode) releaseReserved(pages int) {
 	}
 }
 
-func (n *inode) cut(i int) {
+func (n *inode) discardPage(i int) {
 	if n.cache[i] == nil && n.platter[i] == nil {
 		return
 	}

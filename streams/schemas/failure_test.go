@@ -18,8 +18,8 @@ import (
 
 var background = context.Background()
 
-// impatient would dead-letter a record at its first transient error.
-var impatient = streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: -1}
+// noRetries would dead-letter a record at its first transient error.
+var noRetries = streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: -1}
 
 // shop encodes and decodes in sources, sinks, stores, repartition topics and each kind of join.
 // Each place has its own codec, and so its own outage.
@@ -56,7 +56,7 @@ func TestOutagesUnderFaults(t *testing.T) {
 	suite.Must(orders.Register(background))
 	simulation := streamstest.Simulation{
 		Topology: func() *streams.Topology { return shop(r.WithOutages(2)) },
-		OnError:  impatient, Seeds: 8,
+		OnError:  noRetries, Seeds: 8,
 		Input: func(run *streamstest.Run) {
 			for i := range count {
 				item := fmt.Sprint("item", run.Rand.IntN(5))
@@ -95,7 +95,7 @@ func TestDeadLetterOfAnUpdateWaitsForItsValue(t *testing.T) {
 	view := streams.MapTableValues(items, func(item string) Order { return Order{item, 1} })
 	updates := view.WithCodec(schemas.Avro[Order](r.WithOutages(3), "orders", orderSchema)).Coalesce()
 	streams.TryMapValues(updates.ToStream(), func(Order) (int, error) { return 0, errors.New("bad") })
-	d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{OnError: impatient})
+	d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{OnError: noRetries})
 	streamstest.Input(d, "in", streams.String, streams.String).Pipe("k", "tea")
 	got := streamstest.Output(d, "dead", streams.String, orders).ReadValues()
 	if !slices.Equal(got, []Order{{"tea", 1}}) {

@@ -69,7 +69,7 @@ func deploy(t *testing.T) deployment {
 	addrs := nodetest.Start(t, nodetest.Topic("in", 1), nodetest.Topic("rows", 1)).Addrs()
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(addrs...)))
 	t.Cleanup(client.Close)
-	return deployment{t, streams.Config{Bootstrap: addrs, StateDir: t.TempDir(), OnError: impatient,
+	return deployment{t, streams.Config{Bootstrap: addrs, StateDir: t.TempDir(), OnError: noRetries,
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, client}
 }
 

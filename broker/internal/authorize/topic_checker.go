@@ -14,8 +14,8 @@ import (
 // tenant with one prefixed ACL has two classes, however many topics and other ACLs exist.
 
 const (
-	// checksMin is the number of checks after which a Checker first tries to form classes. It gives
-	// up, until the checks have doubled, if that takes more than entriesPerCheck ACLs for each.
+	// checksMin is the number of checks after which a TopicChecker first tries to form classes. It
+	// gives up, until the checks have doubled, if that takes more than entriesPerCheck ACLs for each.
 	checksMin       = 16
 	entriesPerCheck = 4
 )

@@ -171,8 +171,8 @@ func render(push *telemetry.Push) (all latest, dropped int, err error) {
 	return all, dropped, err
 }
 
-// EscapeLabel makes the value of a label safe for Prometheus' text format.
-func EscapeLabel(value string) string {
+// escapeLabel makes the value of a label safe for Prometheus' text format.
+func escapeLabel(value string) string {
 	return labelEscapes.Replace(strings.ToValidUTF8(value, "\uFFFD"))
 }
 
@@ -184,7 +184,7 @@ func (p *point) series() string {
 	for _, a := range p.attributes {
 		// A label must begin with a letter. Prometheus reserves the prefix "__".
 		if key := strings.TrimLeft(identifier(a[0]), "_0123456789"); key != "" {
-			labels[key] = key + `="` + EscapeLabel(a[1]) + `"`
+			labels[key] = key + `="` + escapeLabel(a[1]) + `"`
 		}
 	}
 	return "kafka_client_" + identifier(strings.TrimPrefix(p.name, "org.apache.kafka.")) +

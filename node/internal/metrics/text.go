@@ -118,7 +118,7 @@ func appendSeries(text []byte, name string, labels ...string) []byte {
 		text = append(text, separator)
 		text = append(text, labels[i]...)
 		text = append(text, `="`...)
-		text = append(text, EscapeLabel(labels[i+1])...)
+		text = append(text, escapeLabel(labels[i+1])...)
 		text = append(text, '"')
 		separator = ','
 	}

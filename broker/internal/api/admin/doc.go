@@ -1,5 +1,5 @@
-// Package admin serves the administrative APIs: configs, ACLs, quotas, credentials, log directories
-// and record deletion. It serves reads from the shard's metadata image, and forwards metadata
+// Package admin serves the administrative APIs: configs, ACLs, quotas, credentials and record
+// deletion. It serves reads from the shard's metadata image, and forwards metadata
 // changes to the active controller.
 //
 // It also serves client telemetry (telemetry.go). Each API has a file named after its key. Read

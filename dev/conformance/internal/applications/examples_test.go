@@ -77,7 +77,7 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 	// These bugs need no random fault.
 	const calm = "--faults none --time 2s --timeout 10s --settle 2s"
 	// A right version does not wait for the timeout, and a slow start must not reach it.
-	patient := " --timeout " + suite.WaitTimeout.String()
+	longTimeout := " --timeout " + suite.WaitTimeout.String()
 	const seeds = "--seeds 1-10 --jobs 5 --settle 2s"
 	for _, b := range []bug{
 		{name: "delivery", rule: "at-least-once", flags: seeds,
@@ -100,7 +100,7 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 			result := serve(t, 1, topics+b.flags, wrong, b.more...).last()
 			b.expectViolation(t, result)
 			flags := strings.Replace(b.flags, seeds, fmt.Sprint("--seed ", result.Seed), 1)
-			serve(t, 0, topics+flags+patient, right, b.more...)
+			serve(t, 0, topics+flags+longTimeout, right, b.more...)
 		})
 	}
 	wrong := example(t, "bugs.py gap wrong")
@@ -108,7 +108,7 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 	t.Run("gap", func(t *testing.T) {
 		t.Parallel()
 		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "transaction marker")
-		serve(t, 0, topics+calm+patient, right)
+		serve(t, 0, topics+calm+longTimeout, right)
 	})
 }
 
