@@ -19,7 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/servers"
 	"odradek/cmd/odradek/internal/sim"
-	"odradek/cmd/odradek/internal/simlab"
+	"odradek/cmd/odradek/internal/simserve"
 	"odradek/cmd/odradek/internal/spellings"
 	"odradek/cmd/odradek/internal/storage"
 	"odradek/cmd/odradek/internal/topics"
@@ -125,7 +125,7 @@ func addCommands(root *cobra.Command, c *cli.Console) {
 func simCommand(c *cli.Console) *cobra.Command {
 	program := scenarios.Program{Command: "odradek sim"}
 	return sim.Command(c,
-		scenarios.PlayCommand(c, program), scenarios.SweepCommand(c, program), simlab.ServeCommand(c))
+		scenarios.PlayCommand(c, program), scenarios.SweepCommand(c, program), simserve.ServeCommand(c))
 }
 
 func inGroup(id string, command *cobra.Command) *cobra.Command {

@@ -40,12 +40,12 @@ var targetInputs = map[string]inputs{
 	"race-build":  {perPackage: true},
 	"conformance": {servers: true, programs: []string{"dev/conformance"}},
 	"browser": {servers: true,
-		programs: []string{commandsDir + "sim", commandsDir + "simlab", commandsDir + "learn",
+		programs: []string{commandsDir + "sim", commandsDir + "simserve", commandsDir + "learn",
 			scenariosDir, "dev/browser/populate"},
 		files: []string{"dev/browser", "dev/package.json", "dev/package-lock.json",
 			"docs/internals/simulation.md", "examples/scenarios/stale-leader.scenario",
 			"docs/guides/console.md"}},
-	"browser-site": {programs: []string{commandsDir + "simlab", commandsDir + "learn", scenariosDir},
+	"browser-site": {programs: []string{commandsDir + "simserve", commandsDir + "learn", scenariosDir},
 		files: []string{"dev/browser", "lab/playground", "dev/package.json",
 			"dev/package-lock.json"}},
 	"deploy": {servers: true, tests: []string{"deploy"}},
@@ -71,7 +71,7 @@ var targetInputs = map[string]inputs{
 	"wasm-hashes": {programs: []string{"dev/simhash"}, tests: []string{"core/batch"},
 		files: []string{"examples/scenarios"}},
 	"simtest": {tests: []string{"sim/simtest", "examples/billing", "cmd/seededtest"}},
-	"applications": {programs: []string{commandsDir + "sim", commandsDir + "simlab"},
+	"applications": {programs: []string{commandsDir + "sim", commandsDir + "simserve"},
 		tests: []string{"dev/conformance/internal/applications"},
 		files: []string{"examples/billing/python", "examples/database", "examples/aggregation",
 			"examples/ci", binaryDir + "/main.go"}},
@@ -129,7 +129,7 @@ func (i *impact) affectsServers() bool {
 		return true
 	}
 	return slices.ContainsFunc(binary.code.packages, func(dir string) bool {
-		return i.code[dir] && !under(dir, commandsDir+"sim", commandsDir+"simlab", commandsDir+"learn",
+		return i.code[dir] && !under(dir, commandsDir+"sim", commandsDir+"simserve", commandsDir+"learn",
 			commandsDir+"bench", scenariosDir)
 	})
 }

@@ -1,4 +1,4 @@
-package lab
+package apprun
 
 // Codec converts records between JSON and the form in which a topic stores them, such as Avro.
 type Codec interface {

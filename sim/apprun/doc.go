@@ -1,5 +1,5 @@
-// Package lab runs ordinary Kafka applications against simulated brokers. It is the engine of its
-// two front ends: sim/simtest on virtual time, and `odradek sim serve` on real ports. Package
+// Package apprun runs ordinary Kafka applications against simulated brokers. It is the engine of
+// its two front ends: sim/simtest on virtual time, and `odradek sim serve` on real ports. Package
 // bridge has the cluster and its connections to real clients, and package invariants the checks of
 // the brokers, which the campaign uses too.
 //
@@ -15,4 +15,4 @@
 // checks do not run, because they need the history of the simulator's own clients.
 //
 // Read run.go first, then check.go. See docs/guides/application-testing.md.
-package lab
+package apprun

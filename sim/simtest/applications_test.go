@@ -243,7 +243,7 @@ func TestUnfitApplicationsAreNoViolations(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for seed := range uint64(suite.Size(1, 10)) {
 				config := Config{Seeds: 1, FirstSeed: seed + 1}
-				expectVerdict(t, config, lab.Inconclusive, c.want, func(cluster *Cluster) error {
+				expectVerdict(t, config, apprun.Inconclusive, c.want, func(cluster *Cluster) error {
 					cluster.CreateTopic("rejected", 1)
 					s := c.service
 					if s.handle == nil {
@@ -429,11 +429,11 @@ func TestStallAtAGap(t *testing.T) {
 		}
 	}
 	Run(t, faultless, test(NoTransactions))
-	expectVerdict(t, faultless, lab.Inconclusive, "--transactions none", test(""))
+	expectVerdict(t, faultless, apprun.Inconclusive, "--transactions none", test(""))
 }
 
 func TestInconclusiveCheck(t *testing.T) {
-	expectVerdict(t, faultless, lab.Inconclusive, "no database", func(c *Cluster) error {
+	expectVerdict(t, faultless, apprun.Inconclusive, "no database", func(c *Cluster) error {
 		check := func(_, _ []StoredRecord) error { return fmt.Errorf("no database: %w", ErrInconclusive) }
 		return c.Check(pipeline(split(), Pipeline{Output: "out", Check: check}))
 	})

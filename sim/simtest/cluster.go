@@ -27,7 +27,7 @@ type Cluster struct {
 	client *bridge.Process
 	// run and apps are nil once the run has ended. The test's goroutines may never exit, and must not
 	// keep the world's memory.
-	run atomic.Pointer[lab.Run]
+	run atomic.Pointer[apprun.Run]
 
 	ended atomic.Bool
 	// expectsFaults is set by Start and StartFaults.
@@ -38,10 +38,10 @@ type Cluster struct {
 	mu  sync.Mutex
 	err error
 	// apps has the instances of each call of Start.
-	apps [][]*lab.Instance
+	apps [][]*apprun.Instance
 }
 
-func newCluster(ctx context.Context, seed uint64, run *lab.Run) *Cluster {
+func newCluster(ctx context.Context, seed uint64, run *apprun.Run) *Cluster {
 	c := &Cluster{seed: seed, client: run.Client}
 	c.ctx = control.With(ctx, c.control)
 	c.run.Store(run)
@@ -77,7 +77,7 @@ func (c *Cluster) Dial(network, address string) (net.Conn, error) {
 // CreateTopic creates a topic with the default replication factor, and waits for its leaders. Each
 // config is NAME=VALUE.
 func (c *Cluster) CreateTopic(name string, partitions int, configs ...string) error {
-	return c.control(func(run *lab.Run) error {
+	return c.control(func(run *apprun.Run) error {
 		return run.Cluster.CreateTopic(c.ctx, name, partitions, configs...)
 	})
 }
@@ -88,7 +88,7 @@ func (c *Cluster) CreateTopic(name string, partitions int, configs ...string) er
 // It starts no faults: call [Cluster.StartFaults] or [Cluster.Inject], or set Faults to "none".
 func (c *Cluster) Start(name string, instances int, app App) error {
 	c.expectsFaults.Store(true)
-	return c.control(func(run *lab.Run) error {
+	return c.control(func(run *apprun.Run) error {
 		if app == nil {
 			return errors.New("the application of Cluster.Start is nil")
 		}
@@ -112,8 +112,8 @@ func (c *Cluster) Start(name string, instances int, app App) error {
 // "for", the fault lasts until [Cluster.Heal], but an error hits only one request.
 // `odradek help sim serve` explains each part.
 func (c *Cluster) Inject(text string) error {
-	return c.control(func(run *lab.Run) error {
-		f, err := lab.ParseFault(text)
+	return c.control(func(run *apprun.Run) error {
+		f, err := apprun.ParseFault(text)
 		if err != nil {
 			return err
 		}
@@ -134,12 +134,12 @@ func (c *Cluster) Inject(text string) error {
 // StartFaults begins the faults of [Config].Faults or Script. They continue until [Cluster.Heal].
 func (c *Cluster) StartFaults() {
 	c.expectsFaults.Store(true)
-	_ = c.control((*lab.Run).StartFaults) // an error fails the run
+	_ = c.control((*apprun.Run).StartFaults) // an error fails the run
 }
 
 // Heal ends all faults. It does not wait for the brokers and the instances to recover.
 func (c *Cluster) Heal() {
-	_ = c.control((*lab.Run).Heal) // an error fails the run
+	_ = c.control((*apprun.Run).Heal) // an error fails the run
 }
 
 // Annotate adds a note to the timeline, on the lane of the machine "client".
@@ -148,10 +148,10 @@ func (c *Cluster) Annotate(format string, args ...any) {
 }
 
 // control calls fn unless the run has ended. An error makes the run inconclusive.
-func (c *Cluster) control(fn func(*lab.Run) error) error {
+func (c *Cluster) control(fn func(*apprun.Run) error) error {
 	run := c.run.Load()
 	if run == nil {
 		return bridge.ErrClosed
 	}
-	return c.remember(lab.MarkInconclusive(fn(run)))
+	return c.remember(apprun.MarkInconclusive(fn(run)))
 }

@@ -66,17 +66,17 @@ func (c Config) seeds() (first, last uint64, err error) {
 	return first, last, nil
 }
 
-func (c Config) faults() (faults lab.NemesisConfig, err error) {
-	faults.Classes, err = lab.ParseFaultClasses(cmp.Or(c.Faults, "all"))
+func (c Config) faults() (faults apprun.NemesisConfig, err error) {
+	faults.Classes, err = apprun.ParseFaultClasses(cmp.Or(c.Faults, "all"))
 	if err != nil {
 		return faults, fmt.Errorf("invalid Config.Faults: %w", err)
 	}
 	if c.Script == nil {
 		return faults, nil
 	}
-	faults = lab.NemesisConfig{Script: make([]lab.Fault, len(c.Script))}
+	faults = apprun.NemesisConfig{Script: make([]apprun.Fault, len(c.Script))}
 	for i, text := range c.Script {
-		if faults.Script[i], err = lab.ParseFault(text); err != nil {
+		if faults.Script[i], err = apprun.ParseFault(text); err != nil {
 			return faults, fmt.Errorf("entry %d of Config.Script: %w", i+1, err)
 		}
 	}

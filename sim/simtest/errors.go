@@ -16,7 +16,7 @@ var (
 
 // guard calls fn, and passes its result to done, even if fn panics or ends the goroutine.
 func guard(who string, fn func() error, done func(error)) {
-	err := lab.MarkInconclusive(fmt.Errorf("%s %w", who, errGoexit))
+	err := apprun.MarkInconclusive(fmt.Errorf("%s %w", who, errGoexit))
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%s %w: %v\n%s", who, errPanic, cause, bytes.TrimSpace(debug.Stack()))
@@ -31,7 +31,7 @@ func isAbrupt(err error) bool { return errors.Is(err, errPanic) || errors.Is(err
 
 // ruleOf returns the value of Failure.Rule.
 func ruleOf(err error) string {
-	if v, ok := errors.AsType[*lab.Violation](err); ok {
+	if v, ok := errors.AsType[*apprun.Violation](err); ok {
 		return v.Rule
 	}
 	if errors.Is(err, errPanic) {

@@ -13,9 +13,9 @@ import (
 )
 
 // execute is one run, inside its bubble. It calls progress whenever the cluster advances.
-func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
+func execute(config apprun.Config, limit time.Duration, test func(*Cluster) error,
 	progress func()) (*outcome, error) {
-	run, err := lab.Start(config)
+	run, err := apprun.Start(config)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
 		err = fmt.Errorf("the test has not returned within %v of virtual time; raise "+
 			"Config.TimeLimit if it needs more. It is waiting in:\n%s", limit,
 			goroutineStack(goroutine.Load().(string)))
-		c.end(lab.MarkInconclusive(err))
+		c.end(apprun.MarkInconclusive(err))
 	}
 
 	result := run.Close(c.conclude(run))
@@ -61,7 +61,7 @@ func (c *Cluster) end(err error) {
 		c.err = fmt.Errorf("%w\nafterwards: %v", c.err, err) // the first error decides the verdict
 	}
 	if c.err == nil && c.checks.Load() > 0 {
-		c.err = lab.MarkInconclusive(errors.New("the test returned while Cluster.Check was running"))
+		c.err = apprun.MarkInconclusive(errors.New("the test returned while Cluster.Check was running"))
 	}
 }
 
@@ -76,7 +76,7 @@ func (c *Cluster) remember(err error) error {
 }
 
 // conclude detaches the cluster from a run that has ended, and returns the run's error.
-func (c *Cluster) conclude(run *lab.Run) error {
+func (c *Cluster) conclude(run *apprun.Run) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	apps := c.apps
@@ -88,22 +88,22 @@ func (c *Cluster) conclude(run *lab.Run) error {
 	}
 	run.Cluster.Do(func() {
 		for _, instances := range apps {
-			if !slices.ContainsFunc(instances, (*lab.Instance).Connected) {
+			if !slices.ContainsFunc(instances, (*apprun.Instance).Connected) {
 				err = errors.Join(err, notConnected(instances[0]))
 			}
 		}
 	})
-	if errors.Is(err, lab.ErrNotConnected) {
+	if errors.Is(err, apprun.ErrNotConnected) {
 		return fmt.Errorf("%w\nGive the Kafka client Instance.Addrs, and Instance.DialContext as its "+
 			"dialer", err)
 	}
 	return err
 }
 
-func notConnected(i *lab.Instance) error {
-	err := fmt.Errorf("%s %w", i.Name, lab.ErrNotConnected)
+func notConnected(i *apprun.Instance) error {
+	err := fmt.Errorf("%s %w", i.Name, apprun.ErrNotConnected)
 	if i.Exits > 0 {
 		err = fmt.Errorf("%w; %s", err, i.ExitSummary())
 	}
-	return lab.MarkInconclusive(err)
+	return apprun.MarkInconclusive(err)
 }

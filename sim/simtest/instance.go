@@ -53,14 +53,14 @@ func (in *Instance) Annotate(format string, args ...any) {
 func (in *Instance) Crashed() bool { return in.killed.Load() || !in.process.Alive() }
 
 // supervised describes an application whose processes are goroutines.
-func (c *Cluster) supervised(name string, instances int, app App) lab.App {
-	launch := func(_ int, process *bridge.Process) (lab.Program, error) {
+func (c *Cluster) supervised(name string, instances int, app App) apprun.App {
+	launch := func(_ int, process *bridge.Process) (apprun.Program, error) {
 		ctx, cancel := context.WithCancel(context.Background())
 		p := &program{instance: &Instance{cluster: c, process: process}, cancel: cancel}
 		go guard(process.Name, func() error { return app(ctx, p.instance) }, p.exit)
 		return p, nil
 	}
-	return lab.App{Name: name, Instances: instances, Launch: launch}
+	return apprun.App{Name: name, Instances: instances, Launch: launch}
 }
 
 // program is a call of an App.
@@ -78,19 +78,19 @@ func (p *program) exit(err error) {
 	p.cancel()
 }
 
-// Kill implements lab.Program.
+// Kill implements apprun.Program.
 func (p *program) Kill() {
 	p.instance.killed.Store(true)
 	p.cancel()
 }
 
-// Terminate implements lab.Program.
+// Terminate implements apprun.Program.
 func (p *program) Terminate() { p.cancel() }
 
-// Pause implements lab.Program. A goroutine cannot be suspended.
+// Pause implements apprun.Program. A goroutine cannot be suspended.
 func (p *program) Pause(bool) {}
 
-// Exited implements lab.Program.
+// Exited implements apprun.Program.
 func (p *program) Exited() (bool, error) {
 	if result := p.result.Load(); result != nil {
 		return true, *result

@@ -20,7 +20,7 @@ const notExact = "The replay of this seed differed, so it is not exact and was n
 // minimize replays a failure on the seeded runtime. It returns a run that violates the same rule
 // with as few of the faults as it can find, or else the original. Faults from Inject always stay. A
 // failure by t.Error cannot be undone, so it is not shrunk.
-func (s *search) minimize(original *outcome, faults lab.NemesisConfig) *outcome {
+func (s *search) minimize(original *outcome, faults apprun.NemesisConfig) *outcome {
 	start := time.Now()
 	if !s.repeats(original, faults) {
 		original.replay = notExact
@@ -34,14 +34,14 @@ func (s *search) minimize(original *outcome, faults lab.NemesisConfig) *outcome 
 
 	var best *outcome
 	runs := 0
-	fails := func(script []lab.Fault) (failed, stop bool) {
+	fails := func(script []apprun.Fault) (failed, stop bool) {
 		deadline, limited := s.t.Deadline()
 		late := limited && time.Until(deadline) < 10*runTime
 		if runs == shrinkRunsMax || late {
 			return false, true
 		}
 		runs++
-		o, err := s.runSeed(original.Report.Seed, lab.NemesisConfig{Script: script})
+		o, err := s.runSeed(original.Report.Seed, apprun.NemesisConfig{Script: script})
 		if err != nil || s.failedT() {
 			return false, true
 		}
@@ -60,7 +60,7 @@ func (s *search) minimize(original *outcome, faults lab.NemesisConfig) *outcome 
 		original.replay += " No script of its faults was found that repeats the failure."
 		return original
 	}
-	if !s.repeats(best, lab.NemesisConfig{Script: best.Script}) {
+	if !s.repeats(best, apprun.NemesisConfig{Script: best.Script}) {
 		original.replay = notExact
 		return original
 	}
@@ -94,16 +94,16 @@ func shrinkList[T any](items []T, try func([]T) (failed, stop bool)) (minimal bo
 }
 
 // repeats reports whether another run with the same seed and faults is identical.
-func (s *search) repeats(o *outcome, faults lab.NemesisConfig) bool {
+func (s *search) repeats(o *outcome, faults apprun.NemesisConfig) bool {
 	again, err := s.runSeed(o.Report.Seed, faults)
 	return err == nil && sameRule(again, o) && again.Report.Hash == o.Report.Hash
 }
 
 func sameRule(o, failure *outcome) bool {
-	return o.Verdict == lab.Fail && ruleOf(o.Err) == ruleOf(failure.Err)
+	return o.Verdict == apprun.Fail && ruleOf(o.Err) == ruleOf(failure.Err)
 }
 
-func describeShrinking(before int, script []lab.Fault, minimal bool) string {
+func describeShrinking(before int, script []apprun.Fault, minimal bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Shrunk from %s to %d", units.Plural(int64(before), "fault"), len(script))
 	if !minimal {
@@ -119,7 +119,7 @@ func describeShrinking(before int, script []lab.Fault, minimal bool) string {
 }
 
 // scriptText never returns nil, which would select random faults.
-func scriptText(script []lab.Fault) []string {
+func scriptText(script []apprun.Fault) []string {
 	texts := make([]string, len(script))
 	for i, f := range script {
 		texts[i] = f.String()

@@ -123,20 +123,20 @@ func (c *Cluster) Check(p Pipeline) error {
 	}
 	plan, err := p.plan()
 	if err != nil {
-		return c.remember(lab.MarkInconclusive(fmt.Errorf("invalid Pipeline: %w", err)))
+		return c.remember(apprun.MarkInconclusive(fmt.Errorf("invalid Pipeline: %w", err)))
 	}
 	app := c.supervised(checkedApp, cmp.Or(p.Instances, 2), p.App)
 	return c.remember(run.Check(c.ctx, plan, app, p.userCheck()))
 }
 
-func (p Pipeline) plan() (*lab.PipelinePlan, error) {
-	config := lab.PipelineConfig{
+func (p Pipeline) plan() (*apprun.PipelinePlan, error) {
+	config := apprun.PipelineConfig{
 		Inputs: topics(p.Input, p.Inputs), Outputs: topics(p.Output, p.Outputs),
 		Partitions: p.Partitions, Count: p.Count, Keys: p.Keys,
-		Transactions: lab.Transactions(p.Transactions), Match: p.Match, UserCheck: p.Check != nil,
-		Expect: lab.Guarantee(p.Expect), Ordered: p.Ordered, IgnoreCommits: p.IgnoreCommits,
+		Transactions: apprun.Transactions(p.Transactions), Match: p.Match, UserCheck: p.Check != nil,
+		Expect: apprun.Guarantee(p.Expect), Ordered: p.Ordered, IgnoreCommits: p.IgnoreCommits,
 		Duration: cmp.Or(p.Duration, 30*time.Second), Timeout: p.Timeout,
-		Settle: cmp.Or(p.Settle, p.Timeout, lab.DefaultTimeout),
+		Settle: cmp.Or(p.Settle, p.Timeout, apprun.DefaultTimeout),
 	}
 	switch {
 	case p.App == nil:
@@ -159,7 +159,7 @@ func (p Pipeline) plan() (*lab.PipelinePlan, error) {
 			config.Records = append(config.Records, labRecords(p.RecordsOf[topic]))
 		}
 	}
-	return lab.NewPipelinePlan(config)
+	return apprun.NewPipelinePlan(config)
 }
 
 func topics(first string, further []string) []string {
@@ -169,9 +169,9 @@ func topics(first string, further []string) []string {
 	return slices.Concat([]string{first}, further)
 }
 
-func labRecords(records []Record) (converted []lab.Record) {
+func labRecords(records []Record) (converted []apprun.Record) {
 	for _, r := range records {
-		record := lab.Record{Key: r.Key, Value: r.Value}
+		record := apprun.Record{Key: r.Key, Value: r.Value}
 		for _, key := range slices.Sorted(maps.Keys(r.Headers)) {
 			record.Headers = append(record.Headers, batch.Header{Key: key, Value: []byte(r.Headers[key])})
 		}
@@ -181,20 +181,20 @@ func labRecords(records []Record) (converted []lab.Record) {
 }
 
 // userCheck returns nil if the pipeline has no Check.
-func (p Pipeline) userCheck() lab.UserCheck {
+func (p Pipeline) userCheck() apprun.UserCheck {
 	if p.Check == nil {
 		return nil
 	}
-	return func(input, output []lab.StoredRecord) error {
+	return func(input, output []apprun.StoredRecord) error {
 		err := p.Check(storedRecords(input), storedRecords(output))
 		if errors.Is(err, ErrInconclusive) {
-			return lab.MarkInconclusive(err)
+			return apprun.MarkInconclusive(err)
 		}
 		return err
 	}
 }
 
-func storedRecords(records []lab.StoredRecord) (converted []StoredRecord) {
+func storedRecords(records []apprun.StoredRecord) (converted []StoredRecord) {
 	for _, r := range records {
 		record := Record{Key: r.Key, Value: r.Value, Headers: map[string]string{}}
 		for _, h := range r.Headers {

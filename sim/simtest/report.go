@@ -21,7 +21,7 @@ func (s *search) report(o *outcome) string {
 		lines = append(lines, o.replay)
 	}
 	lines = append(lines, "timeline: "+s.timeline(o), "rerun: "+rerunCommand(s.t, o.Report.Seed))
-	if o.Verdict != lab.Inconclusive && !isSeeded() {
+	if o.Verdict != apprun.Inconclusive && !isSeeded() {
 		lines = append(lines, "A rerun can differ. For exact replay and shrinking, replace `go test` "+
 			"with `"+seededCommand+"`.")
 	}

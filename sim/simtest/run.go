@@ -45,7 +45,7 @@ func Find(t *testing.T, c Config, test func(*Cluster) error) *Failure {
 	if found == nil {
 		return nil
 	}
-	if found.Verdict != lab.Fail || s.failedT() {
+	if found.Verdict != apprun.Fail || s.failedT() {
 		t.Fatal(s.report(found))
 	}
 	if found.replay != "" {
@@ -82,7 +82,7 @@ type search struct {
 
 // outcome is a run that has ended.
 type outcome struct {
-	*lab.Result
+	*apprun.Result
 	warnings      []string
 	expectsFaults bool
 	// replay describes the replay and the shrinking of a failure, if they were attempted.
@@ -116,10 +116,10 @@ func (s *search) run(c Config) (*outcome, error) {
 			return nil, fmt.Errorf("seed %d: %w\nrerun: %s", seed, err, rerunCommand(s.t, seed))
 		}
 		s.log(o, seed == first)
-		if o.Verdict == lab.Fail && isSeeded() && !s.failedT() {
+		if o.Verdict == apprun.Fail && isSeeded() && !s.failedT() {
 			return s.minimize(o, faults), nil
 		}
-		if o.Verdict != lab.Pass {
+		if o.Verdict != apprun.Pass {
 			return o, nil
 		}
 		expectsFaults = expectsFaults || o.expectsFaults
@@ -137,7 +137,7 @@ func (s *search) run(c Config) (*outcome, error) {
 
 // runControl repeats a run without faults, to tell a loss from a filter.
 func (s *search) runControl(o *outcome) error {
-	control, err := s.runOnce(o.Report.Seed, lab.Config{Control: true})
+	control, err := s.runOnce(o.Report.Seed, apprun.Config{Control: true})
 	if err == nil {
 		o.Compare(control.Result)
 	}
@@ -145,11 +145,11 @@ func (s *search) runControl(o *outcome) error {
 }
 
 // runSeed runs the test once. It returns an error if the run could not start or end.
-func (s *search) runSeed(seed uint64, faults lab.NemesisConfig) (*outcome, error) {
-	return s.runOnce(seed, lab.Config{Faults: faults})
+func (s *search) runSeed(seed uint64, faults apprun.NemesisConfig) (*outcome, error) {
+	return s.runOnce(seed, apprun.Config{Faults: faults})
 }
 
-func (s *search) runOnce(seed uint64, config lab.Config) (*outcome, error) {
+func (s *search) runOnce(seed uint64, config apprun.Config) (*outcome, error) {
 	config.Cluster = bridge.Config{Seed: seed, Nodes: s.config.Nodes, Settings: s.config.Settings,
 		Record: s.record}
 	var o *outcome
@@ -161,8 +161,8 @@ func (s *search) runOnce(seed uint64, config lab.Config) (*outcome, error) {
 		return nil, err
 	}
 	exited := errors.Is(o.Err, errGoexit)
-	if s.failedT() && (o.Verdict == lab.Pass || exited) {
-		o.Verdict = lab.Fail
+	if s.failedT() && (o.Verdict == apprun.Pass || exited) {
+		o.Verdict = apprun.Fail
 		o.Err = errors.New("the test was marked as failed during this run; see the messages above")
 	} else if s.t.Skipped() && exited {
 		s.t.SkipNow()

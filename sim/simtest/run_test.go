@@ -132,30 +132,30 @@ func TestNoFalsePass(t *testing.T) {
 	panics := func(context.Context, *Instance) error { panic("boom") }
 	for _, c := range []struct {
 		text    string
-		verdict lab.Verdict
+		verdict apprun.Verdict
 		test    func(*Cluster)
 	}{
-		{"the test panicked: boom", lab.Fail, func(*Cluster) { panic("boom") }},
-		{"app-1 panicked: boom", lab.Fail, func(c *Cluster) { c.Start("app", 1, panics) }},
-		{"runtime.Goexit", lab.Inconclusive, func(*Cluster) { runtime.Goexit() }},
-		{"invalid fault", lab.Inconclusive, func(c *Cluster) { c.Inject("explode") }},
-		{"unknown target", lab.Inconclusive, func(c *Cluster) { c.Inject("kill broker-7") }},
-		{"Config.Script", lab.Inconclusive, func(c *Cluster) { c.Inject("kill app-1 in 2s") }},
-		{"never took effect", lab.Inconclusive, func(c *Cluster) { c.Inject("kill broker-1 in 1h") }},
-		{"create topic", lab.Inconclusive, func(c *Cluster) { c.CreateTopic("a b", 1) }},
-		{"instances, not 0", lab.Inconclusive, func(c *Cluster) { c.Start("app", 0, idle) }},
-		{"Start is nil", lab.Inconclusive, func(c *Cluster) { c.Start("app", 1, nil) }},
-		{"invalid Pipeline", lab.Inconclusive, func(c *Cluster) { c.Check(Pipeline{}) }},
-		{"Instance.DialContext", lab.Inconclusive, func(c *Cluster) { c.Start("app", 1, offline) }},
-		{"no route", lab.Inconclusive, func(c *Cluster) {
+		{"the test panicked: boom", apprun.Fail, func(*Cluster) { panic("boom") }},
+		{"app-1 panicked: boom", apprun.Fail, func(c *Cluster) { c.Start("app", 1, panics) }},
+		{"runtime.Goexit", apprun.Inconclusive, func(*Cluster) { runtime.Goexit() }},
+		{"invalid fault", apprun.Inconclusive, func(c *Cluster) { c.Inject("explode") }},
+		{"unknown target", apprun.Inconclusive, func(c *Cluster) { c.Inject("kill broker-7") }},
+		{"Config.Script", apprun.Inconclusive, func(c *Cluster) { c.Inject("kill app-1 in 2s") }},
+		{"never took effect", apprun.Inconclusive, func(c *Cluster) { c.Inject("kill broker-1 in 1h") }},
+		{"create topic", apprun.Inconclusive, func(c *Cluster) { c.CreateTopic("a b", 1) }},
+		{"instances, not 0", apprun.Inconclusive, func(c *Cluster) { c.Start("app", 0, idle) }},
+		{"Start is nil", apprun.Inconclusive, func(c *Cluster) { c.Start("app", 1, nil) }},
+		{"invalid Pipeline", apprun.Inconclusive, func(c *Cluster) { c.Check(Pipeline{}) }},
+		{"Instance.DialContext", apprun.Inconclusive, func(c *Cluster) { c.Start("app", 1, offline) }},
+		{"no route", apprun.Inconclusive, func(c *Cluster) {
 			c.Check(Pipeline{App: offline, Input: "in", Output: "out"})
 		}},
-		{"Check was running", lab.Inconclusive, func(c *Cluster) {
+		{"Check was running", apprun.Inconclusive, func(c *Cluster) {
 			go c.Check(copier(true))
 			elapse(time.Millisecond)
 		}},
-		{"Config.TimeLimit", lab.Inconclusive, func(c *Cluster) { <-c.Context().Done() }},
-		{"run_test.go", lab.Inconclusive, func(*Cluster) { select {} }},
+		{"Config.TimeLimit", apprun.Inconclusive, func(c *Cluster) { <-c.Context().Done() }},
+		{"run_test.go", apprun.Inconclusive, func(*Cluster) { select {} }},
 	} {
 		t.Run(c.text, func(t *testing.T) {
 			s := &search{t: t, test: func(cluster *Cluster) error {

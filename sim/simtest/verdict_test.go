@@ -17,7 +17,9 @@ import (
 
 var faultless = Config{Seeds: 1, Nodes: 1, Faults: "none"}
 
-func expectVerdict(t *testing.T, c Config, want lab.Verdict, text string, fn func(*Cluster) error) {
+func expectVerdict(
+	t *testing.T, c Config, want apprun.Verdict, text string, fn func(*Cluster) error,
+) {
 	t.Helper()
 	s := &search{t: t, test: fn}
 	o := suite.Must(s.run(c))
@@ -79,7 +81,7 @@ func withHelper(helper func(in *Instance, restarted bool) error) Pipeline {
 
 func TestTooFewRecordsMeetNoFault(t *testing.T) {
 	config := once("kill app-1 in 100ms for 100ms")
-	expectVerdict(t, config, lab.Inconclusive, "use more records", func(c *Cluster) error {
+	expectVerdict(t, config, apprun.Inconclusive, "use more records", func(c *Cluster) error {
 		p := copier(true)
 		p.Count = 1
 		return c.Check(p)
@@ -88,7 +90,7 @@ func TestTooFewRecordsMeetNoFault(t *testing.T) {
 
 func TestVictimExitsDuringTheHold(t *testing.T) {
 	config := once("kill app-2 before fetch hold 600ms for 100ms")
-	expectVerdict(t, config, lab.Inconclusive, "never took effect", func(c *Cluster) error {
+	expectVerdict(t, config, apprun.Inconclusive, "never took effect", func(c *Cluster) error {
 		return c.Check(withHelper(func(in *Instance, restarted bool) error {
 			if restarted {
 				return nil
@@ -105,7 +107,7 @@ func TestVictimExitsDuringTheHold(t *testing.T) {
 }
 
 func TestLateDuplicateWithinSettle(t *testing.T) {
-	expectVerdict(t, faultless, lab.Fail, "exactly-once is violated", func(c *Cluster) error {
+	expectVerdict(t, faultless, apprun.Fail, "exactly-once is violated", func(c *Cluster) error {
 		p := withHelper(func(in *Instance, _ bool) error {
 			time.AfterFunc(5*time.Second, func() { _, _ = copyBatch(in, 0, "out") })
 			return nil
@@ -116,7 +118,7 @@ func TestLateDuplicateWithinSettle(t *testing.T) {
 }
 
 func TestRecreatedOutput(t *testing.T) {
-	expectVerdict(t, faultless, lab.Inconclusive, "deleted and recreated", func(c *Cluster) error {
+	expectVerdict(t, faultless, apprun.Inconclusive, "deleted and recreated", func(c *Cluster) error {
 		time.AfterFunc(time.Second, func() {
 			request := &kmsg.DeleteTopicsRequest{Version: 3, TopicNames: []string{"out"},
 				TimeoutMillis: 1000}
@@ -132,7 +134,7 @@ func TestRecreatedOutput(t *testing.T) {
 const lateKill = "kill app-2 in 800ms for 100ms"
 
 func TestDuplicateOfASlowRestart(t *testing.T) {
-	expectVerdict(t, once(lateKill), lab.Fail, "exactly-once is violated", func(c *Cluster) error {
+	expectVerdict(t, once(lateKill), apprun.Fail, "exactly-once is violated", func(c *Cluster) error {
 		return c.Check(withHelper(func(in *Instance, restarted bool) error {
 			if !restarted {
 				return nil
@@ -146,7 +148,7 @@ func TestDuplicateOfASlowRestart(t *testing.T) {
 
 func TestInstanceThatCannotRestart(t *testing.T) {
 	const want = "app-2 has not restarted"
-	expectVerdict(t, once(lateKill), lab.Inconclusive, want, func(c *Cluster) error {
+	expectVerdict(t, once(lateKill), apprun.Inconclusive, want, func(c *Cluster) error {
 		return c.Check(withHelper(func(_ *Instance, restarted bool) error {
 			if restarted {
 				return errors.New("the lock file exists")
@@ -181,9 +183,9 @@ func TestHangOfOneInstance(t *testing.T) {
 		}
 	}
 	hangs := func(*Instance) error { return nil }
-	expectVerdict(t, faultless, lab.Inconclusive, "app-2 hangs", afterAPause(0, hangs))
+	expectVerdict(t, faultless, apprun.Inconclusive, "app-2 hangs", afterAPause(0, hangs))
 	checksHealth := repeats(func(in *Instance) { _ = ping(in) })
-	expectVerdict(t, faultless, lab.Inconclusive, "app-2 hangs", afterAPause(0, checksHealth))
+	expectVerdict(t, faultless, apprun.Inconclusive, "app-2 hangs", afterAPause(0, checksHealth))
 
 	exits := func(*Instance) error { return errors.New("shut down slowly") }
 	Run(t, faultless, afterAPause(18*time.Second, exits))
@@ -204,31 +206,32 @@ func TestExactlyOnceExcludesAbortedRecords(t *testing.T) {
 			return c.Check(p)
 		}
 	}
-	expectVerdict(t, faultless, lab.Fail, "read-committed is violated", records(10))
-	expectVerdict(t, faultless, lab.Inconclusive, "set isolation.level=read_committed", records(2))
+	expectVerdict(t, faultless, apprun.Fail, "read-committed is violated", records(10))
+	expectVerdict(t, faultless, apprun.Inconclusive, "set isolation.level=read_committed", records(2))
 }
 
 func TestFanOutIsNotJudged(t *testing.T) {
-	expectVerdict(t, faultless, lab.Inconclusive, "hide the loss of another", func(c *Cluster) error {
-		p := copier(false)
-		p.App = func(ctx context.Context, in *Instance) error {
-			var next int64
-			for ctx.Err() == nil {
-				data, err := fetch(in, next)
-				if err != nil {
-					return err
-				}
-				if b, _, err := batch.Next(data); err == nil {
-					next = int64(b.NextOffset())
-					if err := errors.Join(produce(in, "out", b), produce(in, "out", b)); err != nil {
+	expectVerdict(t, faultless, apprun.Inconclusive, "hide the loss of another",
+		func(c *Cluster) error {
+			p := copier(false)
+			p.App = func(ctx context.Context, in *Instance) error {
+				var next int64
+				for ctx.Err() == nil {
+					data, err := fetch(in, next)
+					if err != nil {
 						return err
 					}
+					if b, _, err := batch.Next(data); err == nil {
+						next = int64(b.NextOffset())
+						if err := errors.Join(produce(in, "out", b), produce(in, "out", b)); err != nil {
+							return err
+						}
+					}
 				}
+				return nil
 			}
-			return nil
-		}
-		return c.Check(p)
-	})
+			return c.Check(p)
+		})
 }
 
 // The first record is committed and overtaken, and waits in another topic for longer than Settle.

@@ -14,8 +14,8 @@ import (
 	"odradek/sim/apprun"
 )
 
-// Registry serves the REST API, and implements lab.Codec. It is safe for concurrent use, and need
-// not be closed.
+// Registry serves the REST API, and implements apprun.Codec. It is safe for concurrent use, and
+// need not be closed.
 type Registry struct {
 	http.Handler
 	schemas *registry.Registry
@@ -52,7 +52,7 @@ func (r *Registry) Has(subject string) bool {
 
 // Encode encodes the key and the value with the latest schemas of the subjects TOPIC-key and
 // TOPIC-value. Either stays as it is if it is null, already has a schema ID, or has no subject.
-func (r *Registry) Encode(topic string, record lab.Record) (lab.Record, error) {
+func (r *Registry) Encode(topic string, record apprun.Record) (apprun.Record, error) {
 	key, err := r.encode(topic, true, record.Key, serde.Header(record.Headers, true))
 	if err != nil {
 		return record, err
@@ -97,7 +97,7 @@ func (r *Registry) encode(topic string, isKey bool, data, header []byte) ([]byte
 
 // Decode converts a key and a value that have a schema ID to JSON. A string has no quotes, so that
 // it equals the same string without a schema. Data that cannot be decoded stays as it is.
-func (r *Registry) Decode(topic string, record lab.Record) lab.Record {
+func (r *Registry) Decode(topic string, record apprun.Record) apprun.Record {
 	record.Key = r.decode(topic, true, record.Key, serde.Header(record.Headers, true))
 	record.Value = r.decode(topic, false, record.Value, serde.Header(record.Headers, false))
 	return record

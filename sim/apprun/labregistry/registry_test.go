@@ -44,7 +44,7 @@ func TestRoundTrip(t *testing.T) {
 		{"truncated", schema.Avro, avroOrder, prefix + "\x04r", prefix + "\x04r", prefix + "\x04r"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			input := lab.Record{Key: []byte(c.input), Value: []byte(c.input)}
+			input := apprun.Record{Key: []byte(c.input), Value: []byte(c.input)}
 			r := with("in-key", c.format, c.schema)
 			suite.NoError(t, r.Register("in-value", schema.Definition{Type: c.format, Text: c.schema}))
 			stored := suite.Must(r.Encode("in", input))
@@ -55,7 +55,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func expect(t *testing.T, r lab.Record, want string) {
+func expect(t *testing.T, r apprun.Record, want string) {
 	t.Helper()
 	if string(r.Key) != want || string(r.Value) != want {
 		t.Errorf("got the key %q and the value %q, want %q", r.Key, r.Value, want)
@@ -64,8 +64,8 @@ func expect(t *testing.T, r lab.Record, want string) {
 
 func TestTombstoneWithPlainKey(t *testing.T) {
 	r := with("in-value", schema.Avro, avroOrder)
-	stored := suite.Must(r.Encode("in", lab.Record{Key: []byte("r1")}))
-	for _, got := range []lab.Record{stored, r.Decode("in", stored)} {
+	stored := suite.Must(r.Encode("in", apprun.Record{Key: []byte("r1")}))
+	for _, got := range []apprun.Record{stored, r.Decode("in", stored)} {
 		if string(got.Key) != "r1" || got.Value != nil {
 			t.Errorf("got %+v", got)
 		}
@@ -74,7 +74,7 @@ func TestTombstoneWithPlainKey(t *testing.T) {
 
 func TestSchemaIDInHeader(t *testing.T) {
 	r := with("in-value", schema.Avro, avroOrder)
-	record := lab.Record{Value: []byte("\x04r1"),
+	record := apprun.Record{Value: []byte("\x04r1"),
 		Headers: []batch.Header{{Key: serde.ValueHeader, Value: []byte(prefix)}}}
 	if got := r.Decode("in", suite.Must(r.Encode("in", record))).Value; string(got) != order {
 		t.Errorf("got %q, want %s", got, order)
@@ -83,7 +83,7 @@ func TestSchemaIDInHeader(t *testing.T) {
 
 func TestRecordThatDoesNotFit(t *testing.T) {
 	r := with("in-value", schema.Avro, avroOrder)
-	_, err := r.Encode("in", lab.Record{Value: []byte(`{"id":7}`)})
+	_, err := r.Encode("in", apprun.Record{Value: []byte(`{"id":7}`)})
 	for _, part := range []string{`{"id":7}`, "in-value", "the remedy"} {
 		if err == nil || !strings.Contains(err.Error(), part) {
 			t.Errorf("got %v, want an error with %s", err, part)

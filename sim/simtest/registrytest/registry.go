@@ -24,7 +24,7 @@ func New(c *simtest.Cluster) *Registry {
 		schemas: labregistry.New("set Pipeline.Records to JSON records that fit"),
 		control: control.From(c.Context()),
 	}
-	_ = r.control(func(run *lab.Run) error { // an error fails the run
+	_ = r.control(func(run *apprun.Run) error { // an error fails the run
 		return run.Do(func() error {
 			if run.Codec != nil {
 				return errors.New("the cluster already has a schema registry; call registrytest.New once")
@@ -49,7 +49,7 @@ func (r *Registry) Client() *http.Client {
 // Register adds a schema to a subject. The type is "AVRO", "PROTOBUF" or "JSON". An error also
 // fails the run. For a schema with references, use the REST API.
 func (r *Registry) Register(subject, schemaType, text string) error {
-	return r.control(func(*lab.Run) error {
+	return r.control(func(*apprun.Run) error {
 		return r.schemas.Register(subject, schema.Definition{Type: schema.Type(schemaType), Text: text})
 	})
 }

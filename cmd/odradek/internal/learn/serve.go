@@ -11,7 +11,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/servers"
-	"odradek/cmd/odradek/internal/simlab"
+	"odradek/cmd/odradek/internal/simserve"
 	"odradek/lab/playground"
 	"odradek/lab/playground/site"
 )
@@ -37,7 +37,7 @@ func addServer(c *cli.Console, group *cobra.Command) {
 }
 
 func serve(ctx context.Context, c *cli.Console, address string) error {
-	loopback, err := simlab.ParseAddress(address)
+	loopback, err := simserve.ParseAddress(address)
 	if err != nil {
 		return cli.Usagef("--listen: %.80q is not a loopback address with a port, such as %s; "+
 			"to publish the playground, host the files of `make site`", address, defaultAddress)

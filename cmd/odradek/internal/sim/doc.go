@@ -6,7 +6,7 @@
 //	coverage*.go          `sim coverage`
 //	reach_*.go            the measurement behind `sim coverage --shares`
 //
-// Package scenarios has play and sweep, and package simlab has serve. This package must never
+// Package scenarios has play and sweep, and package simserve has serve. This package must never
 // import them, so that the command in alone compiles quickly.
 //
 // Read sim.go first.

@@ -7,7 +7,7 @@ import (
 )
 
 // Func calls fn unless the run has ended. An error makes the run inconclusive.
-type Func func(fn func(*lab.Run) error) error
+type Func func(fn func(*apprun.Run) error) error
 
 type key struct{}
 
