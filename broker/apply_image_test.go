@@ -21,8 +21,8 @@ func (n *limitedNetwork) LimitConnections(limits env.ConnectionLimits) { n.limit
 
 // A cluster-wide dynamic config takes effect without a restart.
 func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
-	network := &limitedNetwork{}
 	n := newTestNode(t, 1)
+	network := &limitedNetwork{Network: n}
 	s := n.shard
 	s.ctx.World.Network = network
 	delta := s.ctx.Image.Begin()

@@ -3,7 +3,6 @@ package broker
 import (
 	"slices"
 
-	"odradek/core/env"
 	"odradek/core/protocol/dirstate"
 	"odradek/core/task"
 	"odradek/replica/storage"
@@ -40,7 +39,7 @@ func (s *Shard) ownConditions() (c dirstate.Conditions) {
 		return c
 	}
 	c.AddIf(dirstate.OutOfInodes, slices.ContainsFunc(s.store.All,
-		func(d *storage.Dir) bool { return d.Failed() == nil && env.OutOfInodes(d.Disk) }))
+		func(d *storage.Dir) bool { return d.Failed() == nil && d.Disk.OutOfInodes() }))
 	c.AddIf(dirstate.OutOfDescriptors, s.outOfDescriptors != nil && s.outOfDescriptors())
 	c.AddIf(dirstate.HistoryConflict, s.cluster.HasHistoryConflict())
 	c.AddIf(dirstate.RemoteStorageFailing, s.janitor.Failing())

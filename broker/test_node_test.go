@@ -144,6 +144,8 @@ func (n *testNode) Listen(
 // LimitConnections implements env.Network. It enforces no limits.
 func (n *testNode) LimitConnections(env.ConnectionLimits) {}
 
+func (n *testNode) OverrideConnectionLimits(env.ConnectionOverrides) {}
+
 func (n *testNode) Dial(*task.Task, env.Address, env.Options, env.ConnHandler, kafka.Instant) (
 	env.Conn, error) {
 	return nil, env.ErrRefused
@@ -234,6 +236,9 @@ func (c *testConn) Local() env.Address  { return "127.0.0.1:9092" }
 func (c *testConn) Remote() env.Address { return "127.0.0.1:40000" }
 func (c *testConn) Attach(state any)    { c.attached = state }
 func (c *testConn) Attached() any       { return c.attached }
+func (c *testConn) LiftFrameLimit()     {}
+
+func (c *testConn) InTransit() (sending, receiving int64) { return 0, 0 }
 
 // frameOf encodes a request as a frame without its length.
 func frameOf(q kmsg.Request, key int16) []byte {

@@ -286,7 +286,7 @@ func (f *File) StartWriteback(position kafka.Position, length int64) {
 	f.startWriteback(int64(position), length)
 }
 
-// Evict implements env.EvictingFile. Like StartWriteback, it is a hint to a worker.
+// Evict implements env.File. Like StartWriteback, it is a hint to a worker.
 func (f *File) Evict(position kafka.Position, length int64) {
 	if !f.closed && length > 0 {
 		f.evict(int64(position), length)

@@ -26,7 +26,10 @@ func (g guardedDisk) ReservedBytes() int64 { return g.inner.ReservedBytes() }
 // Device returns a number that the directories on one file system have in common.
 func (g guardedDisk) Device() uint64 { return g.inner.directory.device }
 
-// Guard returns the disk as an env.HangingDisk, or d itself without Options.Guarded. Call it once.
+// Hung implements env.Disk. It returns false, because only the result of Guard abandons calls.
+func (d *Disk) Hung() bool { return false }
+
+// Guard returns a disk that abandons hung calls, or d itself without Options.Guarded. Call it once.
 // Afterwards, only Close may be called on d directly.
 func (d *Disk) Guard() env.Disk {
 	if d.runner == nil {

@@ -170,5 +170,5 @@ func (s *spaceReserve) makeDir(name string) error {
 
 var errNoInodes = fmt.Errorf("%w (%w)", env.ErrNoInodes, unix.ENOSPC)
 
-// OutOfInodes implements env.InodeDisk.
+// OutOfInodes implements env.Disk.
 func (d *Disk) OutOfInodes() bool { return d.directory.reserve.inodes.out.Load() }

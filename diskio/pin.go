@@ -67,7 +67,7 @@ func (p *pins) removeRange(r pinnedRange) bool {
 	return false
 }
 
-// PinnedBehind implements env.PinnedFile.
+// PinnedBehind implements env.File.
 func (f *File) PinnedBehind(position kafka.Position) bool {
 	f.mutex.Lock()
 	pinned := f.filePins > 0

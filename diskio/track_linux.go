@@ -51,7 +51,7 @@ type tracker struct {
 	events  [1024]byte
 }
 
-// Track implements env.TrackedFile. It needs cachestat (Linux 6.5) and a local file system.
+// Track implements env.File. It needs cachestat (Linux 6.5) and a local file system.
 func (f *File) Track() {
 	_, errno := cachePages(f.fd, 0, 1)
 	if errno != 0 || f.closed || f.loaded.Load() || !f.disk.directory.tracker.add(f) {
@@ -66,7 +66,7 @@ func (f *File) Track() {
 	}
 }
 
-// Tracked implements env.TrackedFile.
+// Tracked implements env.File.
 func (f *File) Tracked() bool {
 	if f.closed || !f.tracked.Load() {
 		return false

@@ -9,10 +9,10 @@ type (
 	tracker  struct{}
 )
 
-// Track implements env.TrackedFile. It does nothing.
+// Track implements env.File. It does nothing.
 func (f *File) Track() {}
 
-// Tracked implements env.TrackedFile. It returns false.
+// Tracked implements env.File. It returns false.
 func (f *File) Tracked() bool { return false }
 
 func (tracking) checkRead(_, _ int64) (ended bool) { return false }

@@ -13,7 +13,7 @@ import (
 // smallFileBytes is the size up to which a hole may not show in a file's number of blocks.
 const smallFileBytes = 1 << 20
 
-// CheckFiles implements env.WatchingDisk. It runs on a worker, because a stat call can wait for a
+// CheckFiles implements env.Disk. It runs on a worker, because a stat call can wait for a
 // file server.
 func (d *Disk) CheckFiles(files []env.WatchedFile, done func(found []error)) {
 	found, open := make([]error, len(files)), make([]*File, len(files))

@@ -23,7 +23,7 @@ var (
 // rejectedReportInterval rate-limits Config.Rejected per reason, since rejected clients retry.
 const rejectedReportInterval = time.Minute
 
-// OverrideConnectionLimits implements env.ConnectionOverrider.
+// OverrideConnectionLimits implements env.Network.
 func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	all := &s.node.listeners
 	all.mutex.Lock()

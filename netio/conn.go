@@ -153,7 +153,7 @@ func (c *conn) notifyClosed() {
 	c.handler.Closed(c, c.cause)
 }
 
-// InTransit implements env.TransferConn.
+// InTransit implements env.Conn.
 func (c *conn) InTransit() (sending, receiving int64) {
 	if c.state == connEnded {
 		return 0, 0
@@ -161,7 +161,7 @@ func (c *conn) InTransit() (sending, receiving int64) {
 	return c.unsent + int64(unacknowledged(c.fd)), int64(c.received)
 }
 
-// ServerName implements env.NamedConn.
+// ServerName implements env.TLSConn.
 func (c *conn) ServerName() string {
 	if c.encryption == nil {
 		return ""

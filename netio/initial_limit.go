@@ -12,8 +12,6 @@ import (
 // limit (Options.InitialFrameBytesMax) applies.
 const limitedCopiedBytesMax = pieceBytesMin
 
-var _ env.FrameLimiter = (*conn)(nil)
-
 // limitFrames puts a new connection under the initial frame limit, if its listener has one.
 func (c *conn) limitFrames() {
 	if c.options.InitialFrameBytesMax > 0 {
@@ -23,7 +21,7 @@ func (c *conn) limitFrames() {
 	}
 }
 
-// LiftFrameLimit implements env.FrameLimiter.
+// LiftFrameLimit implements env.Conn.
 func (c *conn) LiftFrameLimit() {
 	if c.limited {
 		c.limited = false

@@ -216,7 +216,7 @@ func TestFullNodeEvictsUnauthenticatedConnections(t *testing.T) {
 		Boot: func(w *env.World) {
 			handler := &funcHandler{received: func(c env.Conn, f *env.Frame) {
 				if string(f.Payload) == "login" {
-					c.(env.FrameLimiter).LiftFrameLimit()
+					c.LiftFrameLimit()
 				}
 				new(echo).Received(c, f)
 			}}

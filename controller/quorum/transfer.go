@@ -40,9 +40,8 @@ func (q *Quorum) dial(id kafka.BrokerID, at env.Address) *peer.Peer {
 // as the transfer makes progress, the leader treats the receiving voter as if it were still
 // fetching.
 func (q *Quorum) WatchTransfer(conn env.Conn, to kafka.BrokerID, response kmsg.Response) {
-	transfer, ok := conn.(env.TransferConn)
 	before := payloadBytes(response)
-	if !ok || before < watchedBytesMin {
+	if before < watchedBytesMin {
 		return
 	}
 	progress := &raft.SnapshotPart{Peer: q.voter(int32(to), q.DirectoryHeard(to)), Epoch: q.Epoch()}
@@ -50,7 +49,7 @@ func (q *Quorum) WatchTransfer(conn env.Conn, to kafka.BrokerID, response kmsg.R
 		timeout := kafka.Milliseconds(q.Cluster.FetchMs)
 		for moved := t.Now(); t.Now().Since(moved) < timeout; {
 			t.Sleep(q.progressInterval())
-			left, _ := transfer.InTransit()
+			left, _ := conn.InTransit()
 			if left == 0 {
 				return
 			}

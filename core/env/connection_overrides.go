@@ -15,14 +15,6 @@ type ConnectionOverrides struct {
 	Exempt []string
 }
 
-// ConnectionOverrider is implemented by a Network that supports ConnectionOverrides.
-type ConnectionOverrider interface {
-	// OverrideConnectionLimits replaces the overrides that apply to new connections. Overrides have no
-	// effect until LimitConnections has been called. The caller must not modify overrides after this
-	// call.
-	OverrideConnectionLimits(overrides ConnectionOverrides)
-}
-
 // Apply returns the node limits and the listener limit that apply to a new connection from host. It
 // is for implementations of Network.
 func (o *ConnectionOverrides) Apply(limits ConnectionLimits, listener, host string) (

@@ -32,7 +32,7 @@ const (
 	ErrNoDescriptors = exhausted("out of file descriptors")
 	// ErrNoInodes means that the file system cannot hold another file or directory.
 	ErrNoInodes = exhausted("out of inodes")
-	// ErrHung means that the file system does not respond; see HangingDisk. A write may be partial.
+	// ErrHung means that the file system does not respond; see Disk.Hung. A write may be partial.
 	ErrHung = exhausted("the file system does not respond")
 )
 
@@ -80,19 +80,25 @@ type Disk interface {
 	// full, callers skip nonessential writes, which leaves the reserve for startup, deletions and
 	// commits.
 	Full() bool
-}
-
-// InodeDisk is implemented by a Disk that keeps a reserve of inodes.
-type InodeDisk interface {
 	// OutOfInodes reports whether Full is true for lack of inodes. Create and MakeDir then use the
 	// reserve, and fail with ErrNoInodes once that is gone.
 	OutOfInodes() bool
-}
-
-// OutOfInodes reports whether a disk is full for lack of inodes.
-func OutOfInodes(d Disk) bool {
-	counted, ok := d.(InodeDisk)
-	return ok && counted.OutOfInodes()
+	// Hung reports whether the disk has abandoned a non-blocking call (one that takes no task) that
+	// has not returned yet. A disk that package diskguard wraps does so if the file system does not
+	// respond, so that the shard can serve its other disks.
+	//
+	// Until the abandoned call has returned, Rename, Remove, Truncate and Close report success and
+	// take effect later, in order. Other non-blocking calls fail with ErrHung. Syncs and durable
+	// writes wait.
+	Hung() bool
+	// CheckFiles detects what other programs have done to files in use. Writes and syncs do not,
+	// because they succeed on an open file that no path leads to.
+	//
+	// It looks the files up as a new process would, from the configured path of the directory, and
+	// does not block. It calls done on the shard, possibly before it returns, with ErrRemoved,
+	// ErrReplaced, ErrTruncated or nil for each file. A file that cannot be examined gets nil. The
+	// shard keeps running meanwhile, so done must disregard the files that it has changed itself.
+	CheckFiles(files []WatchedFile, done func(found []error))
 }
 
 // LogDir is one entry of log.dirs.
@@ -136,6 +142,15 @@ type File interface {
 	// Prefetch loads a range into the page cache and blocks until that is done. ReadNow then succeeds
 	// unless the range is evicted again.
 	Prefetch(t *task.Task, position kafka.Position, length int64) error
+	// Evict drops the pages within a range that have been written back. It is a hint, does not block
+	// and does not change the file's contents.
+	Evict(position kafka.Position, length int64)
+	// Track starts to track the file's cached pages, if that is possible. Call it at most once.
+	Track()
+	// Tracked reports whether, since Track, no page of the file has been read from the device and no
+	// other handle has had the file open. The cached pages then still hold the bytes that this handle
+	// wrote, which need no verification. It may return false at any time, and then stays false.
+	Tracked() bool
 	// Sync makes all earlier writes and the file's length durable. It fails only with ErrIO, and must
 	// not be retried; see the package documentation.
 	Sync(t *task.Task) error
@@ -156,32 +171,19 @@ type File interface {
 	// of flushing.
 	StartWriteback(position kafka.Position, length int64)
 	// Truncate truncates the file to size. It asserts that no pinned range is affected; see
-	// PinnedFile.
+	// PinnedBehind.
 	Truncate(size int64) error
 	// Pin keeps the file's contents readable, even after Close and Remove, until the matching Unpin. A
 	// connection pins the files that it has queued. Any shard may call Pin and Unpin.
 	Pin()
 	Unpin()
+	// PinnedBehind reports whether any byte after position is pinned, either by a range queued on a
+	// connection or by a pin on the whole file. A queued range is read only when it is transmitted,
+	// so call PinnedBehind before truncating a file that a connection may be sending.
+	PinnedBehind(position kafka.Position) bool
+	// Unlinked reports whether the file is known to have no name left, because it was deleted or
+	// replaced.
+	Unlinked() bool
 	// Close releases the handle without syncing.
 	Close() error
-}
-
-// PinnedFile is implemented by a File whose ranges, once queued on a connection, are read only when
-// they are transmitted. Call PinnedBehind before truncating a file that a connection may be
-// sending.
-type PinnedFile interface {
-	// PinnedBehind reports whether any byte after position is pinned, either by a range queued on a
-	// connection or by a pin on the whole file.
-	PinnedBehind(position kafka.Position) bool
-}
-
-// HangingDisk is implemented by a Disk that abandons a non-blocking call (one that takes no task)
-// if the file system does not respond, so that the shard can serve its other disks.
-//
-// Until the abandoned call has returned, Rename, Remove, Truncate and Close report success and take
-// effect later, in order. Other non-blocking calls fail with ErrHung. Syncs and durable writes
-// wait.
-type HangingDisk interface {
-	// Hung reports whether such an abandoned call has not returned yet.
-	Hung() bool
 }

@@ -12,7 +12,7 @@
 //     not block, but may spawn a task.
 //   - A call that takes a *task.Task may block that task. Any other call returns immediately: it
 //     accesses kernel memory (page cache, directory cache), never the storage device. If such a
-//     call hangs anyway, a Disk that implements HangingDisk stops waiting for it.
+//     call hangs anyway, a guarded Disk stops waiting for it; see Disk.Hung.
 //   - File contents are durable only after File.Sync or File.WriteThrough returns nil, and
 //     directory entries only after Disk.SyncDir does.
 //   - A failed Sync, SyncDir or WriteThrough must not be retried, because the kernel may have

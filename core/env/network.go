@@ -44,6 +44,10 @@ type Network interface {
 	// and per host. New connections over a limit are closed immediately; existing ones are kept. There
 	// is no limit until it is called.
 	LimitConnections(limits ConnectionLimits)
+	// OverrideConnectionLimits replaces the overrides that apply to new connections. Overrides have no
+	// effect until LimitConnections has been called. The caller must not modify overrides after this
+	// call.
+	OverrideConnectionLimits(overrides ConnectionOverrides)
 }
 
 // ConnectionLimits limits a node's concurrent inbound connections.
@@ -69,7 +73,7 @@ type Options struct {
 	// connection's bandwidth and latency.
 	SendBufferBytes, ReceiveBufferBytes int
 	// InitialFrameBytesMax is a lower frame limit (sasl.server.max.receive.size) that applies to an
-	// accepted connection until FrameLimiter.LiftFrameLimit is called. Zero disables it. If the
+	// accepted connection until Conn.LiftFrameLimit is called. Zero disables it. If the
 	// connections under this limit together buffer more than about InitialBufferedBytesMax, some of
 	// them are closed with ErrEvicted.
 	InitialFrameBytesMax int
@@ -91,21 +95,6 @@ func (o *Options) InitialBufferedBytesMax() int64 {
 		limit = min(limit, o.BufferedBytesMax/4)
 	}
 	return limit
-}
-
-// FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
-type FrameLimiter interface {
-	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. The new limit covers all
-	// frames not yet delivered, because a frame's length is checked only after ConnHandler.Received
-	// has returned for the previous frame, and never while the connection is paused.
-	LiftFrameLimit()
-}
-
-// TLSConn is implemented by a Conn that supports Options.TLS.
-type TLSConn interface {
-	// PeerSubject returns the subject of the peer's verified certificate in RFC 2253 format. ok is
-	// false if the peer presented no certificate or the connection is not encrypted.
-	PeerSubject() (subject string, ok bool)
 }
 
 // Listener is a listening socket.
@@ -137,6 +126,14 @@ type Conn interface {
 	Pause(paused bool)
 	// Unsent returns the number of queued bytes.
 	Unsent() int64
+	// InTransit returns the bytes given to Send that the peer has not acknowledged, and the bytes
+	// received of a frame that is still incomplete. It may cost a system call.
+	InTransit() (sending, receiving int64)
+	// LiftFrameLimit raises the connection's limit from Options.InitialFrameBytesMax to
+	// Options.FrameBytesMax. The new limit covers all frames not yet delivered, because a frame's
+	// length is checked only after ConnHandler.Received has returned for the previous frame, and never
+	// while the connection is paused.
+	LiftFrameLimit()
 	// Close closes the connection immediately. ConnHandler.Closed is called later.
 	Close()
 	// CloseAfterSend closes the connection once all queued data has been sent.

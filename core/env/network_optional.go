@@ -1,12 +1,5 @@
 package env
 
-// TransferConn is implemented by a Conn that can report the progress of a large frame.
-type TransferConn interface {
-	// InTransit returns the bytes given to Send that the peer has not acknowledged, and the bytes
-	// received of a frame that is still incomplete. It may cost a system call.
-	InTransit() (sending, receiving int64)
-}
-
 // StreamingConnHandler is implemented by a ConnHandler that processes frames while they arrive. The
 // network calls its methods only if Options.BufferedBytesMax is 0, and may skip them for a frame
 // that arrives in one piece.
@@ -20,8 +13,11 @@ type StreamingConnHandler interface {
 	FrameProgress(prefix []byte)
 }
 
-// NamedConn is implemented by a Conn that supports Options.TLS.
-type NamedConn interface {
+// TLSConn is implemented by a Conn that supports Options.TLS, which a simulated one does not.
+type TLSConn interface {
+	// PeerSubject returns the subject of the peer's verified certificate in RFC 2253 format. ok is
+	// false if the peer presented no certificate or the connection is not encrypted.
+	PeerSubject() (subject string, ok bool)
 	// ServerName returns the host name from the client's TLS handshake (SNI), or "".
 	ServerName() string
 }

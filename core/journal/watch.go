@@ -10,7 +10,7 @@ import (
 // Watch checks that a restart would find the journal, and calls done with the result. It does not
 // block. If only some files are gone, they are released like corrupt ones, and done gets their
 // names. If the journal as a whole is gone, as it is with its log directory, done gets an error.
-func (j *Journal) Watch(disk env.WatchingDisk, done func(released []string, err error)) {
+func (j *Journal) Watch(done func(released []string, err error)) {
 	const bases = 2
 	watched := []env.WatchedFile{{Name: baseName, Size: baseHeaderSize},
 		{Name: baseCopyName, Size: baseHeaderSize}}
@@ -18,7 +18,7 @@ func (j *Journal) Watch(disk env.WatchingDisk, done func(released []string, err 
 	for _, f := range files {
 		watched = append(watched, env.WatchedFile{Name: f.name, File: f.file, Size: f.size})
 	}
-	disk.CheckFiles(watched, func(found []error) {
+	j.disk.CheckFiles(watched, func(found []error) {
 		switch {
 		case j.closed || j.failed != nil:
 			done(nil, nil)

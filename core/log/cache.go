@@ -1,7 +1,6 @@
 package log
 
 import (
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
@@ -114,10 +113,10 @@ func (l *Log) readAhead(after cursor, readBytes int64) {
 // disk. A replay then reuses the same few pages, and displaces no others. Each part is dropped only
 // once, so a segment that is replayed again stays cached.
 func evictRead(s *segment.Segment, end int64) {
-	if file, ok := s.File.(env.EvictingFile); ok && end > s.Evicted && !s.IsPinned(0) {
+	if s.File != nil && end > s.Evicted && !s.IsPinned(0) {
 		// Overlap the previous range, because the kernel drops only whole groups of pages.
 		from := max(s.Evicted-readBehindBytes/4, end-2*readAheadBytesMax, 0)
-		file.Evict(kafka.Position(from), end-from)
+		s.File.Evict(kafka.Position(from), end-from)
 		s.Evicted = end
 	}
 }
@@ -132,11 +131,11 @@ func (l *Log) EvictReplicated() {
 	s, kept := l.chain.Active(), int64(l.home.limits.followerCachedBytes)
 	step := kept / 2
 	end := (s.Size - kept) / step * step
-	if file, ok := s.File.(env.EvictingFile); ok && end > s.Evicted && !s.IsPinned(0) {
+	if s.File != nil && end > s.Evicted && !s.IsPinned(0) {
 		l.home.sometimes("a follower evicts replicated records", true)
 		// Repeat the previous step, whose last pages may still have been under writeback.
 		from := max(s.Evicted-step, 0)
-		file.Evict(kafka.Position(from), end-from)
+		s.File.Evict(kafka.Position(from), end-from)
 		s.Evicted = end
 	}
 }

@@ -27,7 +27,7 @@ func CreateDeferred(
 	t *task.Task, home *Home, topic string, partition kafka.TopicPartition, config Config,
 ) (*Log, error) {
 	dir := DirName(topic, partition.Partition)
-	lacksBytes := home.Disk.Full() && !env.OutOfInodes(home.Disk)
+	lacksBytes := home.Disk.Full() && !home.Disk.OutOfInodes()
 	if _, err := home.Disk.List(dir); !errors.Is(err, env.ErrNotExist) || lacksBytes {
 		// Create handles an existing directory and a full disk
 		return Create(t, home, topic, partition, config)

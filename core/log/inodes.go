@@ -19,7 +19,7 @@ func (l *Log) checkInodes() error {
 		kafka.ShareGroupStateTopic:
 		return nil
 	}
-	if env.OutOfInodes(l.home.Disk) {
+	if l.home.Disk.OutOfInodes() {
 		return env.ErrNoInodes
 	}
 	return nil
@@ -27,7 +27,7 @@ func (l *Log) checkInodes() error {
 
 // replaceDerived is fileio.Replace for a file that can be rebuilt from the log or the journal.
 func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
-	if env.OutOfInodes(l.home.Disk) {
+	if l.home.Disk.OutOfInodes() {
 		return env.ErrNoInodes
 	}
 	return fileio.Replace(t, l.home.files, name, bytes)
@@ -37,7 +37,7 @@ func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
 func (l *Log) writeSnapshot(
 	t *task.Task, name string, producers *producer.Table,
 ) (producer.SnapshotSum, error) {
-	if env.OutOfInodes(l.home.Disk) {
+	if l.home.Disk.OutOfInodes() {
 		return producer.Unrecorded, env.ErrNoInodes
 	}
 	return producers.WriteSnapshot(t, l.home.files, name)

@@ -44,7 +44,7 @@ func (l *Log) isWatchable() bool {
 // WatchSegments checks the active segments of the logs that have had appends since its last call,
 // and of those among others that belong to h. It does not block. It calls done with an error if a
 // segment with records has lost its file.
-func (h *Home) WatchSegments(disk env.WatchingDisk, others []*Log, done func(error)) {
+func (h *Home) WatchSegments(others []*Log, done func(error)) {
 	since := h.watchedAt.Plus(-h.writeBehind.delay) // an append reaches its file that much later
 	h.watchedAt = h.Loop.Now()
 	var segments []watchedSegment
@@ -68,7 +68,7 @@ func (h *Home) WatchSegments(disk env.WatchingDisk, others []*Log, done func(err
 	for _, l := range others {
 		add(l)
 	}
-	disk.CheckFiles(files, func(found []error) {
+	h.Disk.CheckFiles(files, func(found []error) {
 		for i := range segments {
 			segments[i].found = found[i]
 		}

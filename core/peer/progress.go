@@ -45,7 +45,7 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 			p.adaptResponseBytes(sent.responseBytes, checks)
 			return sent.response.Await(t, deadline, reason)
 		}
-		sending, receiving := c.inTransit()
+		sending, receiving := c.conn.InTransit()
 		if receiving > 0 {
 			checks++
 		}
@@ -62,18 +62,11 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 	}
 }
 
-func (c *connection) inTransit() (sending, receiving int64) {
-	if conn, ok := c.conn.(env.TransferConn); ok {
-		sending, receiving = conn.InTransit()
-	}
-	return sending, receiving
-}
-
 // Interrupt closes the connection unless a response is arriving. It thus cancels a long poll, but
 // never discards a partly received response.
 func (p *Peer) Interrupt() {
 	if c := p.conn; c != nil {
-		if _, receiving := c.inTransit(); receiving == 0 {
+		if _, receiving := c.conn.InTransit(); receiving == 0 {
 			c.close()
 		}
 	}

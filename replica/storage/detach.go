@@ -22,7 +22,7 @@ import (
 // IsUnresponsive reports whether the directory is blocked or hung. It is always false on a node
 // with only one directory.
 func (d *Dir) IsUnresponsive() bool {
-	return len(d.store.All) > 1 && d.failed == nil && (d.isHung() || d.IsBlocked())
+	return len(d.store.All) > 1 && d.failed == nil && (d.Disk.Hung() || d.IsBlocked())
 }
 
 // acceptsLogs reports whether a log can be created in the directory. It returns false while a

@@ -64,7 +64,7 @@ func (d *Dir) IsStalled() bool { return d.State()&dirstate.Stalled != 0 }
 // IsBlocked reports whether this shard's I/O in the directory is overdue right now. A stalled
 // directory that is not blocked makes slow progress.
 func (d *Dir) IsBlocked() bool {
-	return d.watch.waited >= d.store.StallChecks() && (d.isHung() || d.steps() == d.watch.steps)
+	return d.watch.waited >= d.store.StallChecks() && (d.Disk.Hung() || d.steps() == d.watch.steps)
 }
 
 func (d *Dir) isHealthy() bool { return d.failed == nil && d.State() == 0 }

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 
-	"odradek/core/env"
 	"odradek/core/journal"
 )
 
@@ -40,7 +39,7 @@ func (d *Dir) check(probeAfter int) (result sample) {
 	result = sample{waited: w.waited, advanced: d.steps() != w.steps}
 	pending := j.Committed() < j.Appended() || errors.Is(j.Ready(0), journal.ErrCongested)
 	w.steps, w.waited, w.idle = d.steps(), w.waited+1, w.idle+1
-	if d.isHung() {
+	if d.Disk.Hung() {
 		result.advanced, pending = false, true
 	}
 	if result.advanced || !pending || !w.pending {
@@ -61,11 +60,6 @@ func (d *Dir) check(probeAfter int) (result sample) {
 func (d *Dir) steps() int64 {
 	stats := d.Journal.Stats()
 	return stats.Commits + stats.Syncs
-}
-
-func (d *Dir) isHung() bool {
-	disk, guarded := d.Disk.(env.HangingDisk)
-	return guarded && disk.Hung()
 }
 
 const (

@@ -3,7 +3,6 @@ package storage
 import (
 	"fmt"
 
-	"odradek/core/env"
 	"odradek/core/log"
 	"odradek/core/task"
 )
@@ -33,12 +32,11 @@ type fileWatch struct {
 
 // watchFiles starts a check of this shard's files, unless the last one is still running.
 func (d *Dir) watchFiles() {
-	disk, canWatch := d.Disk.(env.WatchingDisk)
-	if !canWatch || d.files.running {
+	if d.files.running {
 		return
 	}
 	d.files.running = true
-	d.Journal.Watch(disk, func(released []string, err error) {
+	d.Journal.Watch(func(released []string, err error) {
 		for _, name := range released {
 			d.store.World.Log.Warn("a journal file is gone; checkpointing the logs that need it",
 				"file", d.PathOf(name))
@@ -47,7 +45,7 @@ func (d *Dir) watchFiles() {
 			d.failAfter(err, journalRemedy, func(_ *task.Task, own *Dir) { own.Logs.StopBuffering() })
 			return
 		}
-		d.Logs.WatchSegments(disk, d.nextIdleLogs(), func(err error) {
+		d.Logs.WatchSegments(d.nextIdleLogs(), func(err error) {
 			if err != nil {
 				d.failAfter(err, segmentRemedy, restoreOpenSegments)
 				return

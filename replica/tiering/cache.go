@@ -55,7 +55,7 @@ type cache struct {
 	// writes lets one block at a time write its file, so that a turn of the loop copies only one step.
 	writes task.Lock
 	// lent are the files that responses may still hold.
-	lent []env.PinnedFile
+	lent []env.File
 }
 
 func (c *cache) init(m *Manager) {
@@ -191,13 +191,12 @@ func (b *block) isObsolete(now kafka.Instant) bool {
 // mayLend reports whether a response may hold a block's file until the client has received it.
 // Stalled clients could otherwise keep any number of evicted files open.
 func (c *cache) mayLend(b *block) bool {
-	c.lent = slices.DeleteFunc(c.lent, func(f env.PinnedFile) bool { return !f.PinnedBehind(0) })
-	file, tracked := b.file.(env.PinnedFile)
-	if !tracked || slices.Contains(c.lent, file) {
+	c.lent = slices.DeleteFunc(c.lent, func(f env.File) bool { return !f.PinnedBehind(0) })
+	if b.file == nil || slices.Contains(c.lent, b.file) {
 		return true
 	} else if len(c.lent) >= c.blocksMax/2 {
 		return false
 	}
-	c.lent = append(c.lent, file)
+	c.lent = append(c.lent, b.file)
 	return true
 }

@@ -34,7 +34,7 @@ func TestEndedBrokerIsCollected(t *testing.T) {
 				}
 			}
 			track := func(_ *task.Task, w *env.World) {
-				suite.Must(w.Disk.Create("tracked")).(env.TrackedFile).Track()
+				suite.Must(w.Disk.Create("tracked")).Track()
 			}
 			c.Do(func() {
 				broker.Spawn(0, "identify", func(_ *task.Task, w *env.World) { process = weak.Make(w.Loop) })

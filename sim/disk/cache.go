@@ -1,14 +1,6 @@
 package disk
 
-import (
-	"odradek/core/env"
-	"odradek/core/kafka"
-)
-
-var (
-	_ env.TrackedFile  = (*file)(nil)
-	_ env.EvictingFile = (*file)(nil)
-)
+import "odradek/core/kafka"
 
 // Track starts tracking, unless the file has another handle. Tracking ends when a cold page is read
 // or partly written, when the file is opened again, and on Disk.Corrupt.

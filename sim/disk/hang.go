@@ -49,6 +49,9 @@ func (d *Disk) Hang(value, spared uint64) {
 // Hung reports whether a call has been abandoned since Hang.
 func (d *Disk) Hung() bool { return d.hang != nil && len(d.hang.calls) > 0 }
 
+// Hung implements env.Disk. It returns false, because only a diskguard.Disk abandons calls.
+func (m *Mount) Hung() bool { return false }
+
 // HungAfter reports whether a call has been abandoned after an instant.
 func (d *Disk) HungAfter(at kafka.Instant) bool { return d.abandonedAt > at }
 

@@ -152,5 +152,5 @@ func (n *inodes) release() {
 	}
 }
 
-// OutOfInodes implements env.InodeDisk.
+// OutOfInodes implements env.Disk.
 func (m *Mount) OutOfInodes() bool { return m.disk.inodes.out }

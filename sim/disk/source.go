@@ -18,7 +18,7 @@ func (f *file) UnpinRange(position kafka.Position, length int64) {
 	f.node.unpinRange(int64(position), length)
 }
 
-// PinnedBehind implements env.PinnedFile.
+// PinnedBehind implements env.File.
 func (f *file) PinnedBehind(position kafka.Position) bool {
 	return f.node.pins > 0 || f.node.pinnedEnd() > int64(position)
 }

@@ -8,7 +8,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// CheckFiles implements env.WatchingDisk. It takes no time and is not subject to faults.
+// CheckFiles implements env.Disk. It takes no time and is not subject to faults.
 func (m *Mount) CheckFiles(files []env.WatchedFile, done func(found []error)) {
 	found := make([]error, len(files))
 	for i := 0; i < len(files) && !m.lane.Gone(); i++ {

@@ -136,7 +136,7 @@ func (e *endpoint) boundWindow() {
 	}
 }
 
-// InTransit implements env.TransferConn.
+// InTransit implements env.Conn.
 func (e *endpoint) InTransit() (sending, receiving int64) {
 	if e.state == ended {
 		return 0, 0

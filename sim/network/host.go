@@ -232,7 +232,7 @@ func (s *Stack) LimitConnections(limits env.ConnectionLimits) {
 	}
 }
 
-// OverrideConnectionLimits implements env.ConnectionOverrider.
+// OverrideConnectionLimits implements env.Network.
 func (s *Stack) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	if !s.lane.Gone() {
 		s.host.overrides = overrides

@@ -2,9 +2,7 @@ package network
 
 import "odradek/core/env"
 
-var _ env.FrameLimiter = (*endpoint)(nil)
-
-// LiftFrameLimit implements env.FrameLimiter.
+// LiftFrameLimit implements env.Conn.
 func (e *endpoint) LiftFrameLimit() { e.limited = false }
 
 // evictLimited makes room for e's next frame of the given length. The shard's connections that are

@@ -162,9 +162,7 @@ func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int
 	caller := *s.Caller
 	caller.Principal, caller.ByToken = identity.Principal, identity.TokenID != ""
 	s.Caller = &caller
-	if limited, ok := s.Conn.(env.FrameLimiter); ok {
-		limited.LiftFrameLimit()
-	}
+	s.Conn.LiftFrameLimit()
 	return sessionMs
 }
 

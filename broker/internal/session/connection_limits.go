@@ -9,8 +9,7 @@ import (
 // use are exempt from max.connections, so that clients cannot lock out replication and the quorum
 // (KIP-402). Shard 0 applies the limits for all shards.
 func (s *Server) OverrideConnectionLimits(layers config.Layers) {
-	network, supported := s.World.Network.(env.ConnectionOverrider)
-	if !supported || s.Index() != 0 {
+	if s.Index() != 0 {
 		return
 	}
 	overrides := env.ConnectionOverrides{ListenerMax: map[string]int{}}
@@ -29,7 +28,7 @@ func (s *Server) OverrideConnectionLimits(layers config.Layers) {
 			overrides.Exempt = append(overrides.Exempt, c.Brokers)
 		}
 	}
-	network.OverrideConnectionLimits(overrides)
+	s.World.Network.OverrideConnectionLimits(overrides)
 }
 
 // LimitConnections applies the node's connection limits, at startup and after a config change. Only

@@ -76,7 +76,7 @@ func (s *Session) AdvertisedHost(host string) string {
 	if host != "" {
 		return host
 	}
-	if named, ok := s.Conn.(env.NamedConn); ok && named.ServerName() != "" {
+	if named, ok := s.Conn.(env.TLSConn); ok && named.ServerName() != "" {
 		return named.ServerName() // the certificate covers the name, but rarely the IP address
 	}
 	return hostOf(s.Conn.Local())

@@ -40,6 +40,9 @@ func (c *fakeConn) Local() env.Address  { return "127.0.0.1:9092" }
 func (c *fakeConn) Remote() env.Address { return "127.0.0.1:40000" }
 func (c *fakeConn) Attach(state any)    { c.attached = state }
 func (c *fakeConn) Attached() any       { return c.attached }
+func (c *fakeConn) LiftFrameLimit()     {}
+
+func (c *fakeConn) InTransit() (sending, receiving int64) { return 0, 0 }
 
 func newTestSession() (*Session, *fakeConn) {
 	c := &fakeConn{}

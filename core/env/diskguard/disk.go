@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// Disk implements env.Disk and env.HangingDisk for one shard.
+// Disk implements env.Disk for one shard.
 type Disk struct {
 	env.Disk
 	queue
@@ -26,21 +26,17 @@ func New(disk env.Disk, loop *task.Loop, runner Runner) *Disk {
 	return d
 }
 
-// Hung implements env.HangingDisk.
+// Hung implements env.Disk.
 func (d *Disk) Hung() bool { return d.hung }
 
-// OutOfInodes implements env.InodeDisk.
-func (d *Disk) OutOfInodes() bool { return env.OutOfInodes(d.Disk) }
-
-// CheckFiles implements env.WatchingDisk. It finds nothing while the disk is hung, because the
+// CheckFiles implements env.Disk. It finds nothing while the disk is hung, because the
 // files do not reflect the queued calls yet.
 func (d *Disk) CheckFiles(files []env.WatchedFile, done func(found []error)) {
-	inner, canWatch := d.Disk.(env.WatchingDisk)
-	if !canWatch || d.unavailable() != nil {
+	if d.unavailable() != nil {
 		done(make([]error, len(files)))
 		return
 	}
-	inner.CheckFiles(files, done)
+	d.Disk.CheckFiles(files, done)
 }
 
 // Create implements env.Disk.

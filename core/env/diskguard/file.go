@@ -45,15 +45,14 @@ func (f *file) Size() int64 {
 	return f.File.Size()
 }
 
-// Unlinked reports whether the file is known to have been deleted.
+// Unlinked implements env.File.
 func (f *file) Unlinked() bool {
-	inner, ok := f.File.(interface{ Unlinked() bool })
-	if !ok || f.closed {
+	if f.closed {
 		return false
 	}
 	unlinked := false
 	stat := func() error {
-		unlinked = inner.Unlinked()
+		unlinked = f.File.Unlinked()
 		return nil
 	}
 	return f.disk.try("stat", f.Name(), stat, nil) == nil && unlinked
@@ -177,33 +176,26 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	return f.File.WriteThrough(t, p, position)
 }
 
-// PinnedBehind implements env.PinnedFile.
-func (f *file) PinnedBehind(position kafka.Position) bool {
-	pinned, ok := f.File.(env.PinnedFile)
-	return ok && pinned.PinnedBehind(position)
-}
-
-// Track implements env.TrackedFile.
+// Track implements env.File.
 func (f *file) Track() {
-	if inner, ok := f.File.(env.TrackedFile); ok && !f.closed {
+	if !f.closed {
 		// A hung disk leaves the file untracked.
 		_ = f.disk.try("track", f.Name(), func() error {
-			inner.Track()
+			f.File.Track()
 			return nil
 		}, nil)
 	}
 }
 
-// Tracked implements env.TrackedFile.
+// Tracked implements env.File.
 func (f *file) Tracked() bool {
-	inner, ok := f.File.(env.TrackedFile)
-	return ok && !f.closed && !f.disk.hung && inner.Tracked()
+	return !f.closed && !f.disk.hung && f.File.Tracked()
 }
 
-// Evict implements env.EvictingFile.
+// Evict implements env.File.
 func (f *file) Evict(position kafka.Position, length int64) {
-	if inner, ok := f.File.(env.EvictingFile); ok && !f.disk.hung {
-		inner.Evict(position, length)
+	if !f.disk.hung {
+		f.File.Evict(position, length)
 	}
 }
 

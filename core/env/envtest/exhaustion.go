@@ -50,7 +50,7 @@ func (s *Scene) withoutDescriptors(x Exhauster) {
 func (s *Scene) withoutInodes(x Exhauster) {
 	restore := x.TakeInodes()
 	s.Must(s.disk().MakeDir("reserved"))
-	s.That(s.disk().Full() && env.OutOfInodes(s.disk()), "the disk does not report the shortage")
+	s.That(s.disk().Full() && s.disk().OutOfInodes(), "the disk does not report the shortage")
 	f := s.file("reserved/b", "text")
 	s.holds(f, "text")
 	s.close(f)
@@ -69,6 +69,6 @@ func (s *Scene) withoutInodes(x Exhauster) {
 	entries, err = s.disk().List("")
 	s.That(err == nil && len(entries) == 2, "the log directory has %v: %v", entries, err)
 	restore()
-	s.That(!s.disk().Full() && !env.OutOfInodes(s.disk()), "the shortage has not ended")
+	s.That(!s.disk().Full() && !s.disk().OutOfInodes(), "the shortage has not ended")
 	s.close(s.create("b"))
 }

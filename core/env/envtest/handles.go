@@ -158,12 +158,11 @@ func manyHandleCases() []Case {
 		}),
 		one("PinnedBehind reports pins", func(s *Scene) {
 			f := s.file("a", "xyz")
-			pinned, ok := f.(env.PinnedFile)
-			s.That(ok && !pinned.PinnedBehind(0), "the file was never pinned")
+			s.That(!f.PinnedBehind(0), "the file was never pinned")
 			f.Pin()
-			s.That(pinned.PinnedBehind(0) && pinned.PinnedBehind(3), "all of it is pinned")
+			s.That(f.PinnedBehind(0) && f.PinnedBehind(3), "all of it is pinned")
 			f.Unpin()
-			s.That(!pinned.PinnedBehind(0), "it was unpinned")
+			s.That(!f.PinnedBehind(0), "it was unpinned")
 			s.close(f)
 		}),
 		one("many handles of one file", func(s *Scene) {

@@ -5,8 +5,7 @@ import "odradek/core/env"
 // initialBytes is the InitialFrameBytesMax of these cases.
 const initialBytes = 1000
 
-// initialCases test Options.InitialFrameBytesMax. The cases pass trivially if connections do not
-// implement env.FrameLimiter.
+// initialCases test Options.InitialFrameBytesMax.
 func initialCases() []Case {
 	return []Case{
 		limited("a frame over the initial limit", func(s *Scene, p *pair, _ func()) {
@@ -37,9 +36,7 @@ func limited(name string, body func(s *Scene, p *pair, lift func())) Case {
 		options := ample()
 		options.InitialFrameBytesMax, options.BufferedBytesMax = initialBytes, 16*initialBytes
 		p := s.connect(options)
-		if limiter, ok := p.accepted.(env.FrameLimiter); ok {
-			body(s, p, limiter.LiftFrameLimit)
-		}
+		body(s, p, p.accepted.LiftFrameLimit)
 		p.done()
 	})
 }

@@ -9,16 +9,13 @@ import (
 // overriddenLimits tests exempting a listener from the node's connection limit, raising the limit
 // of one host, and setting a per-listener limit.
 func overriddenLimits(s *Scene) {
-	network, supported := s.World.Network.(env.ConnectionOverrider)
-	if !supported {
-		return
-	}
+	network := s.World.Network
 	options := ample()
 	options.Listener = "A"
 	p := s.connect(options)
 	remote := string(p.accepted.Remote())
 	hosts := map[string]int{remote[:strings.LastIndexByte(remote, ':')]: 3}
-	s.World.Network.LimitConnections(env.ConnectionLimits{Max: 1, PerHostMax: 1})
+	network.LimitConnections(env.ConnectionLimits{Max: 1, PerHostMax: 1})
 	for _, rejecting := range []env.ConnectionOverrides{
 		{Exempt: []string{"A"}},
 		{Exempt: []string{"B"}, HostMax: hosts},

@@ -6,20 +6,15 @@ import (
 	"odradek/core/env"
 )
 
-// watchCase tests env.WatchingDisk, if the disk implements it. The shard's own calls stand in for
-// those of another program.
+// watchCase tests Disk.CheckFiles. The shard's own calls stand in for those of another program.
 func watchCase() Case {
 	return one("check files", func(s *Scene) {
-		disk, canWatch := s.World.Disk.(env.WatchingDisk)
-		if !canWatch {
-			return
-		}
 		intact, removed, replaced := s.file("a", "abc"), s.file("b", "abc"), s.file("c", "abc")
 		s.close(s.file("d", "abc"))
 		s.Must(s.World.Disk.Remove("b"))
 		s.Must(s.World.Disk.Rename("d", "c"))
 		var found []error
-		disk.CheckFiles([]env.WatchedFile{
+		s.World.Disk.CheckFiles([]env.WatchedFile{
 			{Name: "a", File: intact, Size: 3, Header: 3},
 			{Name: "b", File: removed},
 			{Name: "c", File: replaced},

@@ -254,6 +254,17 @@ func (d *Disk) Space() (free, total int64) { return 1 << 40, 1 << 40 }
 // Full implements env.Disk.
 func (d *Disk) Full() bool { return false }
 
+// OutOfInodes implements env.Disk.
+func (d *Disk) OutOfInodes() bool { return false }
+
+// Hung implements env.Disk.
+func (d *Disk) Hung() bool { return false }
+
+// CheckFiles implements env.Disk. It finds nothing, because no other program uses the disk.
+func (d *Disk) CheckFiles(files []env.WatchedFile, done func(found []error)) {
+	done(make([]error, len(files)))
+}
+
 func (d *Disk) before(op Op) error {
 	if d.Before == nil {
 		return nil

@@ -106,6 +106,15 @@ func (f *file) Prefetch(t *task.Task, _ kafka.Position, _ int64) error {
 	return nil
 }
 
+// Evict implements env.File. It ignores the hint.
+func (f *file) Evict(kafka.Position, int64) {}
+
+// Track implements env.File. The disk cannot track pages.
+func (f *file) Track() {}
+
+// Tracked implements env.File.
+func (f *file) Tracked() bool { return false }
+
 // Sync implements env.File.
 func (f *file) Sync(t *task.Task) error {
 	if err := f.disk.before(Op{Kind: "sync", Name: f.name}); err != nil {
@@ -184,8 +193,11 @@ func (f *file) Pin() { f.inode.pins++ }
 // Unpin implements env.File.
 func (f *file) Unpin() { f.inode.pins-- }
 
-// PinnedBehind implements env.PinnedFile.
+// PinnedBehind implements env.File.
 func (f *file) PinnedBehind(kafka.Position) bool { return f.inode.pins > 0 }
+
+// Unlinked implements env.File. The disk does not count the names of a file.
+func (f *file) Unlinked() bool { return false }
 
 // Close implements env.File.
 func (f *file) Close() error {

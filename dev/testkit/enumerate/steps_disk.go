@@ -101,9 +101,3 @@ func (d *disk) Full() bool {
 	lacksSpace := d.process.isShort() && d.process.shortage.err == env.ErrNoSpace
 	return lacksSpace || d.Disk.Full()
 }
-
-// Hung implements env.HangingDisk.
-func (d *disk) Hung() bool {
-	inner, ok := d.Disk.(env.HangingDisk)
-	return ok && inner.Hung()
-}

@@ -76,12 +76,6 @@ func (f *file) Truncate(size int64) error {
 	return f.process.do(Truncate, f.Name(), func() error { return f.File.Truncate(size) })
 }
 
-// PinnedBehind implements env.PinnedFile.
-func (f *file) PinnedBehind(position kafka.Position) bool {
-	inner, ok := f.File.(env.PinnedFile)
-	return ok && inner.PinnedBehind(position)
-}
-
 // Close implements env.File.
 func (f *file) Close() error {
 	f.process.files = slices.DeleteFunc(f.process.files, func(other *file) bool { return other == f })

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"odradek/core/batch"
-	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/wire"
@@ -30,7 +29,7 @@ func (h *Handler) checkWritable(hosted *partitions.Hosted, id kafka.TopicPartiti
 	case acks == -1 && hosted.UnderMinISR():
 		return kafka.ErrNotEnoughReplicas, ""
 	case hosted.Dir.Disk.Full(): // the remaining space is reserved for deletions and startup
-		if env.OutOfInodes(hosted.Dir.Disk) {
+		if hosted.Dir.Disk.OutOfInodes() {
 			return kafka.ErrKafkaStorageError, "the broker's disk is out of inodes"
 		}
 		return kafka.ErrKafkaStorageError, "the broker's disk is full"

@@ -59,13 +59,12 @@ func (f *fixture) create(name, contents string) env.File {
 // thaw lets the abandoned call return, and waits for the queue.
 func (f *fixture) thaw() {
 	f.test.Helper()
-	disk := f.Disk.(env.HangingDisk)
-	if !disk.Hung() {
+	if !f.Disk.Hung() {
 		f.test.Error("the disk does not report the hang")
 	}
 	f.Thaw()
 	f.expect(f.Disk.SyncDir(f.task, ""), nil)
-	if disk.Hung() {
+	if f.Disk.Hung() {
 		f.test.Error("the disk is still hung")
 	}
 }

@@ -77,13 +77,10 @@ func (p *Pool) endLoan(s *Segment) {
 }
 
 func (p *Pool) dropOrphans() {
-	p.orphans = slices.DeleteFunc(p.orphans, func(file env.File) bool { return !isPinned(file, 0) })
+	p.orphans = slices.DeleteFunc(p.orphans, func(file env.File) bool { return !file.PinnedBehind(0) })
 }
 
 // IsPinned reports whether a response has yet to send bytes of the log file after a position.
-func (s *Segment) IsPinned(position kafka.Position) bool { return isPinned(s.File, position) }
-
-func isPinned(file env.File, position kafka.Position) bool {
-	pinned, ok := file.(env.PinnedFile)
-	return ok && pinned.PinnedBehind(position)
+func (s *Segment) IsPinned(position kafka.Position) bool {
+	return s.File != nil && s.File.PinnedBehind(position)
 }

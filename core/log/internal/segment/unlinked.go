@@ -24,8 +24,7 @@ const restoreStepBytes = 1 << 20
 
 // IsUnlinked reports whether the log file is open and known to be unlinked.
 func (s *Segment) IsUnlinked() bool {
-	file, ok := s.File.(interface{ Unlinked() bool })
-	return ok && file.Unlinked()
+	return s.File != nil && s.File.Unlinked()
 }
 
 // holdsOnlyCopy reports whether the log file must stay open because it was unlinked, so that

@@ -12,7 +12,7 @@ import (
 // cached range is known to be intact, and needs no verification, in three cases:
 //
 //   - It was appended within the last seconds. This is the case of every caught-up reader.
-//   - It was appended to a file that is still tracked; see env.TrackedFile.
+//   - It was appended to a file that is still tracked; see env.File.Tracked.
 //   - It was verified within the last minute.
 //
 // Data from the device can still be sent unverified. Pages may be evicted while a response waits
@@ -37,7 +37,7 @@ type verifiedReads struct {
 	// recent has the starts of the last two periods of appends, newest first.
 	recent [2]appendPeriod
 	// tracked is the handle that was asked to track the appends from trackedFrom on, or nil.
-	tracked     env.TrackedFile
+	tracked     env.File
 	trackedFrom kafka.Offset
 	// verified has disjoint offset ranges, least recently extended first. They all expire at once.
 	verified []verifiedSpan
@@ -59,11 +59,10 @@ func (s *Segment) NoteAppend(base kafka.Offset, now kafka.Instant, trackedBytes 
 	if now.Plus(recentPeriod) >= r.recent[0].until {
 		r.recent = [2]appendPeriod{{base, now.Plus(2 * recentPeriod)}, r.recent[0]}
 	}
-	if r.tracked == nil && s.Size >= int64(trackedBytes) {
-		if r.tracked, _ = s.File.(env.TrackedFile); r.tracked != nil {
-			r.trackedFrom = s.Next
-			r.tracked.Track()
-		}
+	if r.tracked == nil && s.File != nil && s.Size >= int64(trackedBytes) {
+		r.tracked = s.File
+		r.trackedFrom = s.Next
+		r.tracked.Track()
 	}
 }
 
