@@ -51,13 +51,6 @@ var (
 	ErrMetadataLog = snapshot.ErrMetadataLog
 )
 
-// AuthenticationCounts counts the SASL authentications of a shard.
-type AuthenticationCounts struct {
-	Succeeded, Failed, Renewed int64
-	// Expired counts connections closed because their session or credential expired.
-	Expired int64
-}
-
 // Features returns the feature ranges with which a node registers in a cluster.
 func Features() []record.Feature { return kraft.Features() } //sim:unreached for migrate check
 

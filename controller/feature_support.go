@@ -54,13 +54,6 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 	return ""
 }
 
-// HasOptInLevels reports whether the cluster has a feature level that Odradek 0.3 lacks.
-//
-// Deprecated: CheckNewVoter applies at all levels.
-//
-//sim:unreached only kept for compatibility
-func (v View) HasOptInLevels() bool { return v.excludesRelease03() }
-
 func (v View) excludesRelease03() bool {
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
 	share, _ := v.Image.Feature(ShareVersionFeature)

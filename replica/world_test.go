@@ -29,7 +29,7 @@ func newWorld(t fatal) *world {
 	w := &world{loop: task.NewLoop(0)}
 	w.loop.Spawn("open the log", func(tt *task.Task) {
 		disk := disktest.New()
-		found, err := log.Recover(tt, disk)
+		found, err := log.Recover(tt, disk, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

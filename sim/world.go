@@ -160,12 +160,6 @@ func (w *World) Nodes() []*Node { return w.nodes }
 // Failure returns the run's failure, or nil.
 func (w *World) Failure() *Failure { return w.failure }
 
-// Noise returns a random stream for use outside any node, such as a campaign's choice of sizes. Its
-// values are not recorded as decisions.
-//
-// Deprecated: Use chance.New, which needs no world.
-func (w *World) Noise(purpose string) chance.Stream { return w.noise.Fork("extra " + purpose) }
-
 // RunFor runs the world for d. It returns false if the run has failed.
 func (w *World) RunFor(d time.Duration) bool { return w.RunUntil(w.Now().Plus(d)) }
 

@@ -195,7 +195,7 @@ func (s *search) pattern(pattern Pattern) {
 				e = s.entries.After(*e)
 			}
 		}
-		if mayHaveNetworks(s.entries) {
+		if s.entries.HasNetworks() {
 			s.networks(pattern, principal)
 		}
 	}

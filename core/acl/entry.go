@@ -73,6 +73,8 @@ type Index interface {
 	After(key Entry) *Entry
 	// OfPrincipal yields the entries that name a principal, in order.
 	OfPrincipal(principal string) iter.Seq[*Entry]
+	// HasNetworks reports whether an entry may have a CIDR range. False saves a scan.
+	HasNetworks() bool
 }
 
 // List returns an Index of a copy of the entries.
@@ -83,6 +85,9 @@ func List(entries []Entry) Index {
 }
 
 type list []Entry
+
+// HasNetworks implements Index. A list does not count them.
+func (list) HasNetworks() bool { return true }
 
 // After implements Index.
 func (l list) After(key Entry) *Entry {

@@ -53,13 +53,6 @@ func (s *Subject) inNetwork(host string) bool {
 	return ok && network.Contains(s.address)
 }
 
-// mayHaveNetworks reports whether an index may have an entry with a CIDR range. An index can
-// rule that out with an optional HasNetworks method.
-func mayHaveNetworks(entries Index) bool {
-	counted, ok := entries.(interface{ HasNetworks() bool })
-	return !ok || counted.HasNetworks()
-}
-
 // networks visits the ACLs of a pattern and a principal whose CIDR range contains the subject.
 func (s *search) networks(pattern Pattern, principal string) {
 	e := s.entries.After(Entry{Pattern: pattern, Principal: principal})

@@ -177,6 +177,6 @@ func TestFailedSyncOfBypassedBatchFailsJournal(t *testing.T) {
 func recoverOnly(disk *disktest.Disk) (err error) {
 	loop := task.NewLoop(0)
 	defer loop.Close()
-	drive(loop, 0, func(t *task.Task) { _, err = log.Recover(t, disk) })
+	drive(loop, 0, func(t *task.Task) { _, err = log.Recover(t, disk, 0) })
 	return err
 }

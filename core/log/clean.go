@@ -82,17 +82,13 @@ type Cleaned struct {
 // must be Due. The pass reads and writes in small steps, between which other tasks run, and decodes
 // records on a worker thread.
 //
+// While hold returns true, as it does while another replica lags, no tombstone or transaction
+// marker is removed, even if hold returned false when the pass began. hold must not block.
+//
 // It returns ErrUncleanable, ErrPutOff, ErrInterrupted, or env.ErrNoSpace if the compacted copy
 // does not fit on the disk. Other errors wrap env.ErrIO and mean that the log directory has failed.
 // No error loses records.
-func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
-	return c.CleanReplica(t, l, d, func() bool { return false })
-}
-
-// CleanReplica is Clean for a log that has other replicas. While hold returns true, no tombstone or
-// transaction marker is removed, even if hold returned false when the pass began. hold must not
-// block.
-func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
+func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: only records below the high watermark are compacted")
 	p := &pass{cleaner: c, log: l, task: t, generation: l.compaction.generation, from: d.from,

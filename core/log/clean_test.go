@@ -15,5 +15,6 @@ func TestCleanerAssertsHighWatermark(t *testing.T) {
 		}
 	}()
 	cleaner := NewCleaner(&Home{}, nil, CleanerConfig{})
-	_, _ = cleaner.Clean(&task.Task{}, &Log{}, Dirt{dirty: 1, end: 5, upTo: 4})
+	noHold := func() bool { return false }
+	_, _ = cleaner.Clean(&task.Task{}, &Log{}, Dirt{dirty: 1, end: 5, upTo: 4}, noHold)
 }

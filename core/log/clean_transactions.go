@@ -6,7 +6,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/compact"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 )
 
@@ -24,7 +23,7 @@ func (p *pass) expectAborted(tracker *compact.Transactions, from, end kafka.Offs
 	list := make([]compact.Aborted, len(found))
 	for i, a := range found {
 		list[i] = compact.Aborted{Producer: a.ProducerID, First: a.FirstOffset, Last: a.LastOffset,
-			Stable: a.lastStableOffset}
+			Stable: a.LastStableOffset}
 	}
 	tracker.Expect(list)
 	return errors.Join(err, p.check())
@@ -46,7 +45,7 @@ func (p *pass) keepAborted(s *segment.Segment, b batch.Batch) {
 	if len(left) == 0 || left[0].Last != b.LastOffset() {
 		return
 	}
-	s.Aborted.Add(producer.AbortedTransaction{ProducerID: left[0].Producer,
+	s.Aborted.Add(AbortedTransaction{ProducerID: left[0].Producer,
 		FirstOffset: left[0].First, LastOffset: left[0].Last, LastStableOffset: left[0].Stable})
 	p.filter.Left = left[1:]
 }

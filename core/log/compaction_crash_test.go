@@ -203,7 +203,7 @@ func (c *compactionTest) clean(t *task.Task, n *node, l *log.Log) {
 			continue
 		}
 		c.model.touched = max(c.model.touched, c.model.highWatermark)
-		_, err := cleaner.Clean(t, l, d)
+		_, err := cleaner.Clean(t, l, d, noHold)
 		switch {
 		case err == nil:
 			c.passes++
@@ -227,7 +227,7 @@ func (c *compactionTest) finish(t *task.Task, n *node, l *log.Log) {
 		if !d.Due() {
 			break
 		}
-		cleaned, err := cleaner.Clean(t, l, d)
+		cleaned, err := cleaner.Clean(t, l, d, noHold)
 		if err != nil || cleaned.End <= cleaned.From {
 			c.t.Fatalf("%+v, %v", cleaned, err)
 		}

@@ -47,7 +47,7 @@ func testRemovalDuringPass(t *testing.T, remove func(*log.Log, *task.Task) error
 			ReadBytes: 4096, BytesPerSecondMax: 20_000})
 		var passErr error
 		handle := n.loop.Spawn("cleaner", func(t *task.Task) {
-			_, passErr = cleaner.Clean(t, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			_, passErr = cleaner.Clean(t, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		})
 		for len(made) == 0 {
 			tt.Sleep(time.Millisecond)
@@ -87,7 +87,7 @@ func TestRemoveWhileAPassSyncsTheDirectory(t *testing.T) {
 			}
 			return env.ErrNotExist
 		}
-		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if !errors.Is(err, log.ErrInterrupted) {
 			t.Errorf("the pass: %v", err)
 		}

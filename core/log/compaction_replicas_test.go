@@ -45,7 +45,7 @@ func TestHeldTombstoneExpiresOnReleaseWithoutNewRecords(t *testing.T) {
 	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
 		dirt := func() log.Dirt { return l.Dirt(n.clock.wall, l.FlushedEndOffset()) }
 		deleteKey(t, tt, n, l)
-		if _, err := newCleaner(n).CleanReplica(tt, l, dirt(), func() bool { return true }); err != nil {
+		if _, err := newCleaner(n).Clean(tt, l, dirt(), func() bool { return true }); err != nil {
 			t.Fatal(err)
 		}
 		wantTombstone(t, tt, l, true)
@@ -67,7 +67,7 @@ func TestHoldDuringPassKeepsTombstone(t *testing.T) {
 	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
 		deleteKey(t, tt, n, l)
 		calls := 0
-		_, err := newCleaner(n).CleanReplica(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()),
+		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()),
 			func() bool { calls++; return calls > 1 })
 		if !errors.Is(err, log.ErrInterrupted) {
 			t.Errorf("the pass ends with %v", err)

@@ -33,6 +33,9 @@ func newCleaner(n *node) *log.Cleaner {
 		KeyMapBytes: 1 << 20, LoadFactor: 900_000, ReadBytes: 4096})
 }
 
+// noHold lets a pass remove tombstones and markers.
+func noHold() bool { return false }
+
 // keyed builds a batch from records of the form "key=value". A key alone is a tombstone.
 func keyed(timestamp kafka.Timestamp, records ...string) batch.Batch {
 	b := batch.NewBuilder()
@@ -74,7 +77,7 @@ func dump(t *testing.T, tt *task.Task, l *log.Log) string {
 
 func mustClean(t *testing.T, tt *task.Task, n *node, l *log.Log) log.Cleaned {
 	t.Helper()
-	cleaned, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+	cleaned, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +133,7 @@ func TestCompactionTranscript(t *testing.T) {
 			renamed = op.Kind == "rename" && strings.HasSuffix(op.Name, ".cleaned")
 			return before(op)
 		}
-		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if !errors.Is(err, env.ErrIO) {
 			t.Fatalf("a failing device: %v", err)
 		}
@@ -170,7 +173,7 @@ func TestCleanableRange(t *testing.T) {
 		config = compacted()
 		l.SetConfig(config)
 		before := dump(t, tt, l)
-		cleaned, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 7))
+		cleaned, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 7), noHold)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -309,7 +312,7 @@ func TestLastCommittedBatchIsKept(t *testing.T) {
 			}
 			flush(t, tt, l)
 			n.clock.wall += 1
-			if _, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 3)); err != nil {
+			if _, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 3), noHold); err != nil {
 				t.Fatal(err)
 			}
 			if err := l.Truncate(tt, 3); err != nil {
@@ -334,7 +337,7 @@ func TestCorruptBatchStopsCompaction(t *testing.T) {
 		if err := disk.Corrupt("orders-0/00000000000000000000.log", 100); err != nil {
 			t.Fatal(err)
 		}
-		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if !errors.Is(err, log.ErrUncleanable) || !errors.Is(err, log.ErrCorrupt) ||
 			!strings.Contains(err.Error(), "orders-0/00000000000000000000.log at 0") {
 			t.Fatalf("%v", err)
@@ -364,7 +367,7 @@ func TestReadErrorDefersCompaction(t *testing.T) {
 				}
 				return nil
 			}
-			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 			if !errors.Is(err, log.ErrPutOff) || errors.Is(err, log.ErrUncleanable) ||
 				l.Uncleanable() != nil || l.Failed() != nil || n.home.Journal.Failed() != nil {
 				t.Fatalf("%v, %v", err, l.Failed())
@@ -395,7 +398,7 @@ func TestCompactionOnFullDisk(t *testing.T) {
 				}
 				return nil
 			}
-			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 			if !errors.Is(err, env.ErrNoSpace) || l.Failed() != nil || n.home.Journal.Failed() != nil {
 				t.Fatalf("%s: %v, %v", kind, err, l.Failed())
 			}
@@ -449,7 +452,7 @@ func TestCompactionIsThrottled(t *testing.T) {
 		cleaner.SetConfig(log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 900_000,
 			ReadBytes: 4096, BytesPerSecondMax: 20_000})
 		began, size := tt.Now(), l.SizeBytes()
-		cleaned, err := cleaner.Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		cleaned, err := cleaner.Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -485,7 +488,7 @@ func TestSeveralPasses(t *testing.T) {
 				want = dump(t, tt, l)
 				return
 			}
-			cleaned, err := cleaner.Clean(tt, l, d)
+			cleaned, err := cleaner.Clean(tt, l, d, noHold)
 			if err != nil || cleaned.End <= cleaned.From || cleaned.Keys > 8 ||
 				cleaned.KeyMapBytes > 16*16 {
 				t.Fatalf("%+v, %v", cleaned, err)

@@ -132,7 +132,7 @@ func (m *committedModel) step(t *rapid.T, tt *task.Task, n *node, l *log.Log, op
 		if !d.Due() {
 			return 0
 		}
-		if _, err := newCleaner(n).Clean(tt, l, d); err != nil {
+		if _, err := newCleaner(n).Clean(tt, l, d, noHold); err != nil {
 			t.Fatal(err)
 		}
 		m.check(t, tt, l)

@@ -17,27 +17,7 @@ import (
 // Corruption is a range of a segment that does not hold what was written. The log stays online:
 // reads stop before the range, fail inside it and work after it. The range is not persisted, so
 // after a restart Verify has to find it again.
-//
-// File is the segment's file. Position and Length are in bytes, and cover whole batches. Offset is
-// the end offset of the batch before the range, and End the base offset of the batch after it.
-// Cause is the failed check.
-//
-// SuspectFrom is Offset, or the start of the range's span if that differs from its digest. The
-// valid batches from there on are readable, but may be those of another log. A reader that stores
-// what it reads should wait for the repair, as it must at the range anyway.
-type Corruption segment.Corruption
-
-// Error implements error.
-func (c *Corruption) Error() string {
-	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", ErrCorrupt, c.File, c.Position,
-		c.Offset, c.End-1, c.Cause)
-}
-
-// Unwrap returns ErrCorrupt.
-func (c *Corruption) Unwrap() error { return ErrCorrupt }
-
-// stored converts c to the type that package segment uses.
-func (c *Corruption) stored() *segment.Corruption { return (*segment.Corruption)(c) }
+type Corruption = segment.Corruption
 
 // integrity is a log's verification state.
 type integrity struct {
@@ -66,9 +46,7 @@ func (l *Log) Corruptions() (all []*Corruption) {
 		return nil
 	}
 	for _, s := range l.chain.Segments {
-		s.EachCorruption(l.LocalStartOffset(), func(c *segment.Corruption) {
-			all = append(all, (*Corruption)(c))
-		})
+		all = s.AppendCorruptions(all, l.LocalStartOffset())
 	}
 	return all
 }
@@ -82,7 +60,7 @@ func (l *Log) HasCorruptSegment() bool {
 
 // record adds a corrupt range, unless another task has found it in the meantime.
 func (l *Log) record(s *segment.Segment, c *Corruption) {
-	if !s.AddCorruption(c.stored(), c, l.LocalStartOffset()) {
+	if !s.AddCorruption(c, l.LocalStartOffset()) {
 		return
 	}
 	l.integrity.suspect = true
@@ -122,7 +100,7 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
-	s := segment.Of(c.stored())
+	s := c.Segment()
 	if l.move.frozen || !slices.Contains(l.Corruptions(), c) {
 		return ErrInterrupted
 	}
@@ -153,7 +131,7 @@ func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 		return err
 	}
 	l.integrity.epochsDiffer = l.integrity.epochsDiffer || same && errors.Is(c.Cause, errEpoch)
-	s.RemoveCorruption(c.stored())
+	s.RemoveCorruption(c)
 	l.compaction.generation++ // a running compaction or verification may have read the old bytes
 	l.compaction.uncleanable = nil
 	if changesNewest(s, c, copies) {
@@ -191,9 +169,9 @@ func (l *Log) fits(c *Corruption, copies []batch.Batch, anyEpoch bool) bool {
 }
 
 func (l *Log) overwrite(t *task.Task, c *Corruption, good []byte) error {
-	s := segment.Of(c.stored())
+	s := c.Segment()
 	current := func() bool { return slices.Contains(l.Corruptions(), c) }
-	if err := s.Overwrite(t, c.stored(), good, current); err != nil {
+	if err := s.Overwrite(t, c, good, current); err != nil {
 		return fmt.Errorf("repair %s at %d: %w", s.Name, c.Position, err)
 	}
 	if err := s.SyncBatches(t); err != nil {

@@ -273,7 +273,7 @@ func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 			f.must(l.Roll())
 			f.checkpoint()
 			f.corrupt(n.disk, "orders-0/00000000000000000000.txnindex", h)
-			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.LogEndOffset()))
+			_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.LogEndOffset()), noHold)
 			f.must(err)
 			got, err := contents(tt, l)
 			if f.must(err); want == nil {

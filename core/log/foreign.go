@@ -91,7 +91,7 @@ func (l *Log) compareDigests(t *task.Task, s *segment.Segment, r digest.Range) e
 	}
 	for _, c := range s.CorruptionsWithin(compared) {
 		if c.End > l.LocalStartOffset() {
-			return (*Corruption)(c)
+			return c
 		}
 	}
 	return err
@@ -210,15 +210,15 @@ func (v *verifier) recordMismatch(sp span) error {
 		return ErrInterrupted
 	}
 	if len(invalid) > 0 && !startsForeign {
-		from = segment.Start(invalid[0])
+		from = invalid[0].Start()
 	}
 	if len(invalid) > 0 && !endsForeign {
-		to = segment.After(invalid[len(invalid)-1])
+		to = invalid[len(invalid)-1].After()
 	}
 	if len(invalid) == 0 || startsForeign || endsForeign || !v.log.config.Replicated {
 		c := &Corruption{File: s.Name, Position: from.Position, Length: to.Position - from.Position,
 			Offset: from.Base, End: to.Base, Cause: errForeign}
-		s.Absorb(c.stored())
+		s.Absorb(c)
 		v.log.record(s, c)
 	}
 	corrupt := s.CorruptionsWithin(sp.positions())
@@ -232,7 +232,7 @@ func (v *verifier) recordMismatch(sp span) error {
 // differsApartFrom reports whether a span has other CRCs than its digest, and not just because of
 // the header of one invalid batch. Such a batch is never repaired once it is deleted, so the span
 // cannot wait for that. It returns false if a corrupt length leaves the question open.
-func (v *verifier) differsApartFrom(sp span, invalid *segment.Corruption) (bool, error) {
+func (v *verifier) differsApartFrom(sp span, invalid *Corruption) (bool, error) {
 	if errors.Is(invalid.Cause, errForeign) {
 		return false, nil // its batches explain any difference, and deleting them is the remedy
 	}
@@ -249,13 +249,3 @@ func (v *verifier) differsApartFrom(sp span, invalid *segment.Corruption) (bool,
 	sum += digest.Of(invalid.Position, h).Sum
 	return err == nil && sum.Content() != sp.Sum.Content(), unlessDefect(err)
 }
-
-// Unconfirmed reports that it knows of no unconfirmed offsets: cause is always nil.
-//
-// Deprecated: Use the SuspectFrom of each of Corruptions.
-func (l *Log) Unconfirmed() (from, end kafka.Offset, cause error) { return 0, 0, nil }
-
-// CorrectOffset reports that it does not know the right base offsets: it always returns false.
-//
-// Deprecated: Repair the range from another copy of the log.
-func (l *Log) CorrectOffset(t *task.Task, c *Corruption, stored []byte) bool { return false }

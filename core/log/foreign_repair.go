@@ -7,7 +7,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
-	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -23,7 +22,7 @@ type patch struct {
 
 // patchesOf divides the copies of a corrupt range, which have its length, among the spans.
 func patchesOf(c *Corruption, copies []batch.Batch) (all []patch) {
-	s, at := segment.Of(c.stored()), c.Position
+	s, at := c.Segment(), c.Position
 	for _, b := range copies {
 		if len(all) == 0 || at >= all[len(all)-1].span.to.Position {
 			all = append(all, patch{span: spanAt(s.Base, &s.Spans, at), From: at})
@@ -49,7 +48,7 @@ func (l *Log) checkCopies(c *Corruption, copies []batch.Batch) error {
 	if !slices.ContainsFunc(patchesOf(c, copies), differs) {
 		return nil
 	}
-	s := segment.Of(c.stored())
+	s := c.Segment()
 	if !l.config.Compact && l.compaction.firstDirty <= s.Base {
 		return ErrDifferentCopy
 	}
@@ -70,7 +69,7 @@ func (l *Log) Confirms(t *task.Task, c *Corruption, copies []batch.Batch) (match
 	}
 	patches := patchesOf(c, copies)
 	v := verifier{log: l, task: t}
-	err := v.with(segment.Of(c.stored()), func() error {
+	err := v.with(c.Segment(), func() error {
 		for _, p := range patches {
 			if err := v.compareWith(p); err != nil {
 				return err

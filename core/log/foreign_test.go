@@ -107,7 +107,7 @@ func TestACompactedLogRejectsForeignBatchesButAcceptsADifferentCopy(t *testing.T
 		suite.NoError(t, err)
 		batches[0] = twinOf(batches[0])
 		r.edit(firstSegment, func(b []byte) { copy(b, batches[0]) })
-		_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if !errors.Is(err, log.ErrCorrupt) {
 			t.Fatalf("the compaction returns %v", err)
 		}
@@ -145,7 +145,7 @@ func TestAnUnconfirmedKeyDeletesNoRecord(t *testing.T) {
 		})
 		cleaner := log.NewCleaner(n.home, &counterRandom{},
 			log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 80, ReadBytes: 4096}) // five keys
-		_, err := cleaner.Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		_, err := cleaner.Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 		if err == nil {
 			t.Error("the compaction succeeds")
 		}

@@ -65,7 +65,7 @@ func TestRecoveryBuildsProducerStateOnce(t *testing.T) {
 		copied := disk.Kill()
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
 			var err error
-			allocated := suite.AllocatedBytes(func() { _, err = log.Recover(tt, copied) })
+			allocated := suite.AllocatedBytes(func() { _, err = log.Recover(tt, copied, 0) })
 			if err != nil || allocated > 4*running {
 				t.Errorf("recovering %d bytes allocates %d: %v", running, allocated, err)
 			}
@@ -157,7 +157,7 @@ func TestOpenedLogsKeepLittleOfTheirRecovery(t *testing.T) {
 		killed = n.disk.Kill()
 	})
 	drive(task.NewLoop(0), 0, func(tt *task.Task) {
-		found, err := log.Recover(tt, killed)
+		found, err := log.Recover(tt, killed, 0)
 		suite.NoError(t, err)
 		for _, l := range found.Logs {
 			l.Release()

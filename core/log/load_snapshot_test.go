@@ -119,7 +119,7 @@ func TestWrongSnapshotIsSkippedAndRebuilt(t *testing.T) {
 			s.checkpoint()
 			s.config.SegmentBytes = 160 // too small to merge the segments
 			s.log.SetConfig(s.config)
-			suite.Must(newCleaner(s.node).Clean(s.task, s.log, s.log.Dirt(s.node.clock.wall, 3)))
+			suite.Must(newCleaner(s.node).Clean(s.task, s.log, s.log.Dirt(s.node.clock.wall, 3), noHold))
 		},
 		"moved": func(s *snapshotTest) {
 			s.node = suite.Must(boot(s.task, disktest.New(), smallJournal()))

@@ -180,7 +180,7 @@ type Log struct {
 
 	// recentlyAborted are the aborted transactions that the .txnindex files may lack after a crash, in
 	// the order of their markers. Each State includes them.
-	recentlyAborted []producer.AbortedTransaction
+	recentlyAborted []AbortedTransaction
 
 	// syncedSequence is the last journal entry whose effect is durable in the log's files. durable is
 	// the end of the files at that time.
@@ -282,19 +282,14 @@ func (l *Log) SizeBytes() int64 {
 // Producers returns the state of the log's idempotent and transactional producers.
 func (l *Log) Producers() []ProducerSnapshot {
 	list := make([]ProducerSnapshot, 0, l.producers.Len())
-	for p := range l.producers.Summaries {
-		list = append(list, ProducerSnapshot(p))
-	}
-	return list
+	return slices.AppendSeq(list, l.producers.Summaries)
 }
 
 // AllProducers returns the number of producers, and an iterator over their state at the time of the
 // call. It does not copy that state, and the caller may wait while it iterates.
 func (l *Log) AllProducers() (int, iter.Seq[ProducerSnapshot]) {
 	frozen := l.producers.Clone()
-	return frozen.Len(), func(yield func(ProducerSnapshot) bool) {
-		frozen.Summaries(func(p producer.Summary) bool { return yield(ProducerSnapshot(p)) })
-	}
+	return frozen.Len(), frozen.Summaries
 }
 
 // ProducerBytes estimates the memory that the log needs for producers and their transactions. The
@@ -428,14 +423,4 @@ func (l *Log) state() logstate.State {
 }
 
 // ProducerSnapshot is the state of one producer in a log.
-type ProducerSnapshot struct {
-	ID            kafka.ProducerID
-	Epoch         kafka.ProducerEpoch
-	LastSequence  kafka.Sequence
-	LastOffset    kafka.Offset
-	LastTimestamp kafka.Timestamp
-	// CoordinatorEpoch is that of the producer's last transaction marker, or NoLeaderEpoch.
-	// TransactionStart is the first offset of its open transaction, or NoOffset.
-	CoordinatorEpoch kafka.LeaderEpoch
-	TransactionStart kafka.Offset
-}
+type ProducerSnapshot = producer.Summary

@@ -1,15 +1,11 @@
 package log
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
-	"odradek/core/task"
 )
 
 // MissingError explains why a partition without a log must not get an empty one: it has, or may
@@ -79,30 +75,11 @@ func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka
 }
 
 // DropNamesake drops the recovery point of a partition whose log has not been created yet. Such
-// an entry can only belong to a deleted partition of the same name. It reports whether there was an
-// entry.
-func (r *Recovered) DropNamesake(topic string, partition kafka.Partition) bool {
-	at, found := textfile.FindEntry(r.kafka.recovery, topic, partition)
-	if found {
+// an entry can only belong to a deleted partition of the same name.
+func (r *Recovered) DropNamesake(topic string, partition kafka.Partition) {
+	if at, found := textfile.FindEntry(r.kafka.recovery, topic, partition); found {
 		r.kafka.recovery = slices.Delete(r.kafka.recovery, at, at+1)
 	}
-	return found
-}
-
-// RewriteRecoveryPoints writes the recovery point checkpoint without the entries that
-// DropNamesake dropped, because a later startup could not tell that they are stale. It ignores a
-// full disk, so that the node still starts.
-//
-// Deprecated: The broker records which replicas have had records, and ignores stale entries.
-func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
-	err := textfile.WriteOffsets(t, disk, filename.RecoveryPoints, r.kafka.recovery)
-	if err == nil {
-		err = disk.SyncDir(t, "")
-	}
-	if errors.Is(err, env.ErrNoSpace) {
-		return nil
-	}
-	return err
 }
 
 // checkpoints are Kafka's checkpoints of the log directory. They apply to logs without a State.
@@ -116,6 +93,3 @@ func (c *checkpoints) left(topic string, partition kafka.TopicPartition) Left {
 	return Left{topic: topic, partition: partition, recoveryPoint: of(c.recovery),
 		logStartOffset: of(c.starts), firstDirty: of(c.cleaned)}
 }
-
-// PartitionOffset is an entry of a checkpoint file of the log directory.
-type PartitionOffset textfile.PartitionOffset

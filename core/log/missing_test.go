@@ -88,7 +88,7 @@ func TestUnlistableLeftoverNameIsNotReused(t *testing.T) {
 	loop := task.NewLoop(0)
 	defer loop.Close()
 	drive(loop, 0, func(tt *task.Task) {
-		if _, err := log.Recover(tt, disk); !errors.Is(err, env.ErrIO) {
+		if _, err := log.Recover(tt, disk, 0); !errors.Is(err, env.ErrIO) {
 			t.Errorf("%v, want the error of the disk", err)
 		}
 	})
@@ -128,7 +128,7 @@ func TestCheckpointOfMissingLogIsPreserved(t *testing.T) {
 			if err := n.home.Journal.Close(tt); err != nil {
 				t.Error(err)
 			}
-			if err := log.PutAway(tt, n.disk, n.home.Journal.Run(), 7, n.recovered.Left()); err != nil {
+			if err := log.PutAway(tt, n.disk, n.home.Journal.Run(), 7, n.recovered.Left(nil)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -206,7 +206,7 @@ func TestMalformedCheckpoint(t *testing.T) {
 			}
 		}
 		recovered := func() (err error) {
-			drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, disk) })
+			drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, disk, 0) })
 			return err
 		}
 		corrupt()
@@ -231,7 +231,7 @@ func TestUnneededMalformedCheckpointIsIgnored(t *testing.T) {
 	expectIgnored := func(disk *disktest.Disk, name string) {
 		put(t, disk, name, []byte("not a checkpoint"))
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
-			found, err := log.Recover(tt, disk)
+			found, err := log.Recover(tt, disk, 0)
 			if err != nil || len(found.Ignored) != 1 {
 				t.Errorf("%s is not ignored: %v", name, err)
 			}
@@ -264,7 +264,7 @@ func TestCrashedStartupKeepsFromKafka(t *testing.T) {
 	for _, disk := range []*disktest.Disk{ours, kafkas} {
 		for start := range 3 {
 			drive(task.NewLoop(0), 0, func(tt *task.Task) {
-				found, err := log.Recover(tt, disk)
+				found, err := log.Recover(tt, disk, 0)
 				if err == nil {
 					_, err = found.Begin(tt, disk, 1, 1)
 				}

@@ -63,7 +63,7 @@ func bootWith(
 ) (*node, error) {
 	n := &node{disk: disk, loop: t.Loop(), clock: &clock{wall: 1_700_000_000_000}}
 	var err error
-	if n.recovered, err = log.Recover(t, disk); err != nil {
+	if n.recovered, err = log.Recover(t, disk, 0); err != nil {
 		return nil, err
 	}
 	n.recovered.CatchUp(n.clock.wall, log.DefaultConfig().ProducerExpirationMs)

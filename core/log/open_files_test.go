@@ -242,7 +242,7 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 				removeJournal(t, scarce.Disk)
 			}
 			drive(task.NewLoop(0), 0, func(tt *task.Task) {
-				found, err := log.RecoverWithin(tt, scarce, limit)
+				found, err := log.Recover(tt, scarce, limit)
 				if suite.NoError(t, err); found.Logs[0].Err != nil ||
 					found.Logs[0].LogEndOffset() != 3*(generations+3) {
 					t.Errorf("recovered up to %d: %v", found.Logs[0].LogEndOffset(), found.Logs[0].Err)
@@ -268,7 +268,7 @@ func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 			flush(t, tt, l)
 			calls, disk.exhausted = 0, func() bool { calls++; return calls > first && calls <= first+3 }
 			suite.NoError(t, l.Truncate(tt, 9))
-			_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 			if errors.Is(err, log.ErrUncleanable) || err != nil && !errors.Is(err, env.ErrNoSpace) {
 				t.Errorf("call %d: %v", first, err)
 			}
@@ -336,7 +336,7 @@ func TestCloseDuringCompactionOfEmptySegments(t *testing.T) {
 			mustClean(t, tt, n, l)
 			fill()
 			cleaner := n.loop.Spawn("cleaner", func(tt *task.Task) {
-				_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+				_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()), noHold)
 				if err != nil && !errors.Is(err, log.ErrInterrupted) {
 					t.Errorf("after %d turns: %v", turns, err)
 				}

@@ -169,7 +169,7 @@ func (l *Log) readSegments(q *query) (Range, error) {
 
 func (l *Log) readSegment(s *segment.Segment, q *query) (Range, error) {
 	if c := s.CorruptionFrom(q.offset); c != nil && c.Offset <= q.offset {
-		return Range{}, (*Corruption)(c)
+		return Range{}, c
 	}
 	if err := l.openToRead(s); err != nil {
 		return Range{}, err

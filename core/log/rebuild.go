@@ -74,7 +74,7 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 		return ErrInterrupted
 	}
 	if c := s.CorruptionFrom(max(l.LocalStartOffset(), s.Base)); c != nil {
-		return (*Corruption)(c)
+		return c
 	}
 	err := s.Scan(t, 0, func(b segment.Scanned) error {
 		if b.Position-yielded >= verifyStepBytes {

@@ -47,7 +47,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if x.IsVerified() {
 		return nil
 	}
-	var appended []producer.AbortedTransaction
+	var appended []AbortedTransaction
 	x.Appended = &appended
 	defer func() { x.Appended = nil }()
 	end, sum := s.Next, x.Sum()
@@ -89,7 +89,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 // traceAborted returns the transactions that a segment's markers have aborted, in their order.
 func (l *Log) traceAborted(
 	t *task.Task, s *segment.Segment, useSnapshots bool,
-) (found []producer.AbortedTransaction, err error) {
+) (found []AbortedTransaction, err error) {
 	// Accept any intact snapshot. An old one may list a transaction as open although compaction has
 	// since removed the transaction's marker. That is harmless: such a transaction has no records
 	// left, so no aborted record is missed.

@@ -186,15 +186,13 @@ func (r *Recovered) Find(partition kafka.TopicPartition) (*RecoveredLog, bool) {
 
 // Recover restores a log directory after a shutdown or crash. It replays the journals into the
 // segments and syncs the result. Call it once at startup, before Begin and before any shard opens a
-// log. It is idempotent, so a crash during recovery is safe.
+// log. It is idempotent, so a crash during recovery is safe. filesMax limits the open files of
+// logs; 0 means no limit.
 //
 // It fails if a journal is corrupt, or if a log is too corrupt to replay its journal entries. The
 // node must then not start, or it would lose acknowledged records. A corrupt metadata log is only
 // left offline: the caller must not call Begin unless it can fetch that log again.
-func Recover(t *task.Task, disk env.Disk) (*Recovered, error) { return RecoverWithin(t, disk, 0) }
-
-// RecoverWithin is Recover with a limit on the open files of logs, or 0 for none.
-func RecoverWithin(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error) {
+func Recover(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error) {
 	r := &recovery{
 		disk: disk, files: segment.NewPool(disk, 0), task: t, found: &Recovered{},
 		logs: order.NewMap[kafka.TopicPartition, *RecoveredLog](kafka.TopicPartition.Compare),

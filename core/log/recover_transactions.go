@@ -61,7 +61,7 @@ func (r *recovery) retrace(l *RecoveredLog) error {
 //sim:unreached only retrace calls it
 func traceTransactions(
 	t *task.Task, dir string, segments []*segment.Segment,
-) (found []producer.AbortedTransaction, known producer.Table, err error) {
+) (found []AbortedTransaction, known producer.Table, err error) {
 	known, _, err = producer.LoadSnapshot(t, segments[0].Pool, dir, segments[0].Base)
 	if err != nil {
 		return nil, known, err

@@ -48,7 +48,7 @@ func TestJournalCorruptedBetweenReads(t *testing.T) {
 			}
 			return nil
 		}
-		drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, again) })
+		drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, again, 0) })
 		return readings, err
 	}
 	readings, err := recovered(0)
@@ -80,7 +80,7 @@ func TestRecoverySyncsRemovalsOfTruncation(t *testing.T) {
 		return nil
 	}
 	var err error
-	drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, again) })
+	drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, again, 0) })
 	if err != nil || !synced {
 		t.Errorf("recovered with %v; the directory was synced: %v", err, synced)
 	}

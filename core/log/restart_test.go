@@ -133,7 +133,7 @@ func TestShardCountChanges(t *testing.T) {
 	for run, shards := range []int{3, 1, 2, 5, 1} {
 		loop := task.NewLoop(0)
 		drive(loop, 0, func(tt *task.Task) {
-			recovered, err := log.Recover(tt, disk)
+			recovered, err := log.Recover(tt, disk, 0)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -282,7 +282,7 @@ func testForeignWrite(t *testing.T, test foreignWriteTest, name string) {
 	test.change(t, disk, journal)
 	if test.wantErr != "" {
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
-			_, err := log.Recover(tt, disk)
+			_, err := log.Recover(tt, disk, 0)
 			if !errors.Is(err, log.ErrForeign) || !strings.Contains(err.Error(), test.wantErr) {
 				t.Errorf("recovered: %v", err)
 			}

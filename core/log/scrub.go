@@ -20,10 +20,11 @@ type Scrub struct {
 	at        cursor
 	// audit is nil if the scrub entered the current segment in the middle.
 	audit *indexAudit
-	// filesFrom is the base offset from which transaction indexes are still unchecked. snapshots has
-	// the offsets of the unchecked snapshots, and is nil until the first step.
+	// started is set by the first step. filesFrom is the base offset from which transaction indexes
+	// are still unchecked, and snapshots has the offsets of the unchecked snapshots.
+	started   bool
 	filesFrom kafka.Offset
-	snapshots *[]kafka.Offset
+	snapshots []kafka.Offset
 }
 
 // Scrubbed is the result of a step.

@@ -130,19 +130,19 @@ func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offs
 // Errors are logged and not returned, because they do not affect the batches.
 func (sc *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := sc.log
-	if sc.snapshots == nil {
+	if !sc.started {
+		sc.started = true
 		sc.filesFrom = l.chain.Segments[l.chain.Find(sc.filesFrom)].Base
 		entries, err := l.listWritten()
-		snapshots := snapshotsFrom(entries, sc.filesFrom)
-		sc.snapshots = &snapshots
+		sc.snapshots = snapshotsFrom(entries, sc.filesFrom)
 		if err == nil || errors.Is(err, env.ErrNotExist) {
 			err = l.scrubDetached(t, entries)
 		}
 		l.warnNotRebuilt(cmp.Or(err, l.scrubTextFiles(t)))
 	}
-	for left := *sc.snapshots; len(left) > 0 && left[0] < end && l.Failed() == nil; left = left[1:] {
-		l.warnNotRebuilt(l.scrubSnapshot(t, left[0]))
-		*sc.snapshots = left[1:]
+	for len(sc.snapshots) > 0 && sc.snapshots[0] < end && l.Failed() == nil {
+		l.warnNotRebuilt(l.scrubSnapshot(t, sc.snapshots[0]))
+		sc.snapshots = sc.snapshots[1:]
 	}
 	if sc.filesFrom >= end {
 		return

@@ -57,13 +57,11 @@ func (l *Log) hasDerivedFiles() bool {
 	return !l.epochs.Dirty && len(l.snapshots) == 0 && len(l.recentlyAborted) == 0
 }
 
-// Left returns the shutdown information when the node stops before it has opened any log. It
-// includes the entries of Kafka's checkpoints for which no log was found, because the node may not
-// know yet which partitions are missing.
-func (r *Recovered) Left() []Left { return r.LeftWith(nil) }
-
-// LeftWith is like Left for a startup that has opened, released and closed some of the logs.
-func (r *Recovered) LeftWith(closed []Left) []Left {
+// Left returns the shutdown information when the node stops during startup. closed has that of the
+// logs that it has opened, released and closed. The result includes the entries of Kafka's
+// checkpoints for which no log was found, because the node may not know yet which partitions are
+// missing.
+func (r *Recovered) Left(closed []Left) []Left {
 	all := append(r.LeftMissing(closed), closed...)
 	for _, l := range r.Logs {
 		if !l.Released() {

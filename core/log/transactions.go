@@ -14,14 +14,7 @@ import (
 )
 
 // AbortedTransaction is a transaction whose records a read_committed consumer discards.
-type AbortedTransaction struct {
-	ProducerID kafka.ProducerID
-	// FirstOffset is the offset of its first record, and LastOffset that of its marker.
-	FirstOffset, LastOffset kafka.Offset
-	// lastStableOffset is the last stable offset just after the marker; see
-	// producer.AbortedTransaction.
-	lastStableOffset kafka.Offset
-}
+type AbortedTransaction = producer.AbortedTransaction
 
 // LastStableOffset returns the first offset that a read_committed consumer may not read. That is
 // the first offset of the oldest transaction without a marker below the high watermark, or else the
@@ -115,13 +108,12 @@ func abortedIn(
 	defer s.Release()
 	i, err := s.Aborted.FirstFrom(t, from)
 	for ; err == nil && i < s.Aborted.Count(); i++ {
-		var a producer.AbortedTransaction
+		var a AbortedTransaction
 		if a, err = s.Aborted.At(t, i); err != nil {
 			break
 		}
 		if a.FirstOffset < end {
-			dst = append(dst,
-				AbortedTransaction{a.ProducerID, a.FirstOffset, a.LastOffset, a.LastStableOffset})
+			dst = append(dst, a)
 		}
 		if a.LastStableOffset >= end {
 			return dst, true, s.Aborted.CloseIfIdle()
@@ -141,7 +133,7 @@ const (
 )
 
 // noteAborted adds an aborted transaction to the index of the segment with its marker.
-func (l *Log) noteAborted(s *segment.Segment, a producer.AbortedTransaction) {
+func (l *Log) noteAborted(s *segment.Segment, a AbortedTransaction) {
 	s.Aborted.Add(a)
 	l.recentlyAborted = append(l.recentlyAborted, a)
 	if len(l.recentlyAborted)%l.home.limits.recentAborts == 0 {
@@ -150,7 +142,7 @@ func (l *Log) noteAborted(s *segment.Segment, a producer.AbortedTransaction) {
 }
 
 // restoreAborted adds the transactions that the recovered State has and the .txnindex files lack.
-func (l *Log) restoreAborted(known []producer.AbortedTransaction) {
+func (l *Log) restoreAborted(known []AbortedTransaction) {
 	for _, a := range known {
 		if a.LastOffset >= l.chain.Segments[0].Base {
 			l.noteAborted(l.chain.Segments[l.chain.Find(a.LastOffset)], a)

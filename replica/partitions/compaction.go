@@ -101,7 +101,7 @@ func (tbl *Table) cleanIfDue(t *task.Task, hosted *Hosted) bool {
 // clean runs one pass and reports whether it made progress.
 func (tbl *Table) clean(t *task.Task, cleaner *log.Cleaner, hosted *Hosted, dirt log.Dirt) bool {
 	size := hosted.Log.SizeBytes()
-	cleaned, err := cleaner.CleanReplica(t, hosted.Log, dirt, hosted.HoldsTombstones)
+	cleaned, err := cleaner.Clean(t, hosted.Log, dirt, hosted.HoldsTombstones)
 	if err != nil {
 		hosted.ReportReadError(err)
 		tbl.cleaningFailed(hosted, err)

@@ -244,7 +244,7 @@ func newModelDisk() *modelDisk {
 	d.run(func(t *task.Task) {
 		disk := disktest.New()
 		options := journal.Options{FileBytes: 8 * env.BlockSize, CommitBytes: env.BlockSize}
-		options.Run = suite.Must(suite.Must(log.Recover(t, disk)).Begin(t, disk, 1, 1))
+		options.Run = suite.Must(suite.Must(log.Recover(t, disk, 0)).Begin(t, disk, 1, 1))
 		world := &env.World{Disk: disk, Loop: d.loop, Clock: inertWorld{}, Random: inertWorld{}}
 		home := log.NewHome(world, suite.Must(journal.Open(t, disk, d.loop, 0, options)))
 		d.log = suite.Must(log.Create(t, home, modelTopic, modelPartition, log.DefaultConfig()))

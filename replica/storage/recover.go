@@ -55,7 +55,7 @@ func (s *Store) Recover(t *task.Task) error {
 }
 
 func (s *Store) recoverDir(t *task.Task, d *Dir) error {
-	found, err := log.RecoverWithin(t, d.Disk, s.filesPerDir()*s.World.Shards.Count())
+	found, err := log.Recover(t, d.Disk, s.filesPerDir()*s.World.Shards.Count())
 	if errors.Is(err, journal.ErrCorrupt) && s.Node.Cluster != nil {
 		return fmt.Errorf("%w; check the disk and, if other nodes have its replicas, restart the node "+
 			"with an empty log directory", err)

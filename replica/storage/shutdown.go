@@ -159,7 +159,7 @@ func (d *Dir) finalState(shards [][]Closed) (logs []log.Left, ok bool) {
 	if d.store.Serving {
 		logs = append(logs, found.LeftMissing(logs)...)
 	} else {
-		logs = found.LeftWith(logs)
+		logs = found.Left(logs)
 	}
 	// Kafka removes the clean shutdown marker only from a broker's log.dirs. In any other directory
 	// the marker would survive a run of Kafka, and mark a stale state as clean.

@@ -145,19 +145,3 @@ func TestStopInterruptsJoin(t *testing.T) {
 		return nil
 	})
 }
-
-func TestConfirmTopics(t *testing.T) {
-	runClient(t, func(owner *task.Task, options simgateway.Options) error {
-		g := simgateway.New(owner, options)
-		for _, names := range [][]string{{"missing", events.Topic}, nil} {
-			topics, err := g.ConfirmTopics(names)
-			if err != nil {
-				return err
-			}
-			if len(topics) != 1 || topics[0].Name != events.Topic || topics[0].Partitions != 1 {
-				t.Errorf("ConfirmTopics(%q) = %v", names, topics)
-			}
-		}
-		return nil
-	})
-}

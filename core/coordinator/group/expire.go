@@ -98,7 +98,7 @@ func (c *Coordinator) cleanUp(
 		if !ok {
 			return seen
 		}
-		seen, allExpired = c.offsets.ExpireAt(id, from, g.SubscribedTo, s.Settings.Offsets, s.Moment,
+		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Moment,
 			capacity, s.Decision)
 	}
 	if allExpired && g.Idle() {

@@ -144,6 +144,8 @@ func (f *fleet) join(kind group.Type, id string, member int) kmsg.Request {
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}}
 }
 
+func (f *fleet) IsDeleting(string) bool { return false }
+
 func (f *fleet) TopicID(name string) (id kafka.TopicID, ok bool) {
 	f.work++
 	i, err := strconv.Atoi(strings.TrimPrefix(name, "topic-"))

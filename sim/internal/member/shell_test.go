@@ -126,6 +126,9 @@ func (s *shell) metadata(request *kmsg.MetadataRequest) kmsg.Response {
 // TopicID implements group.Topics for the only topic.
 func (c *cluster) TopicID(name string) (kafka.TopicID, bool) { return c.id, name == c.topic }
 
+// IsDeleting implements group.Topics.
+func (c *cluster) IsDeleting(string) bool { return false }
+
 // TopicName implements group.Topics.
 func (c *cluster) TopicName(id kafka.TopicID) (string, bool) { return c.topic, id == c.id }
 

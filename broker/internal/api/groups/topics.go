@@ -40,7 +40,7 @@ func (g groupTopics) Version() int64 { return int64(g.changed) }
 // Created implements group.Topics.
 func (g groupTopics) Created() int64 { return int64(g.created) }
 
-// IsDeleting implements the optional method of offset.Topics.
+// IsDeleting implements offset.Topics.
 func (g groupTopics) IsDeleting(name string) bool { return g.deleting[name] > 0 }
 
 // Names implements group.Topics.

@@ -41,7 +41,7 @@ func (w *world) openPartitions(t *task.Task) {
 	disk := disktest.New()
 	w.handler.World.Disk = disk
 	options := journal.Options{FileBytes: 32 * env.BlockSize, CommitBytes: 4 * env.BlockSize}
-	options.Run = suite.Must(suite.Must(log.Recover(t, disk)).Begin(t, disk, 1, 1))
+	options.Run = suite.Must(suite.Must(log.Recover(t, disk, 0)).Begin(t, disk, 1, 1))
 	home := log.NewHome(w.handler.World, suite.Must(journal.Open(t, disk, w.loop, 0, options)))
 	settings := log.DefaultConfig()
 	settings.ProducerExpirationMs = expirationMs

@@ -74,7 +74,7 @@ func (s *Store) Adopt(topics Topics, m coordinator.Moment, orphanAgeMs kafka.Tim
 		}
 		seen++
 		s.Pace.Work(1)
-		if isDeleting(topics, at.key.Topic) {
+		if topics.IsDeleting(at.key.Topic) {
 			continue
 		}
 		if s.Unstable(at.group, at.key) {

@@ -36,13 +36,6 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 // subscribed topics and offsets with a pending transactional commit. It returns the number of
 // offsets scanned, and whether the group will have no offsets left.
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
-	settings Settings, wall kafka.Timestamp, capacity *coordinator.Capacity,
-	d *coordinator.Decision) (seen int, all bool) {
-	return s.ExpireAt(group, from, subscribed, settings, coordinator.Moment{Wall: wall}, capacity, d)
-}
-
-// ExpireAt is Expire for a clock that may have jumped.
-func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string) bool,
 	settings Settings, m coordinator.Moment, capacity *coordinator.Capacity,
 	d *coordinator.Decision) (seen int, all bool) {
 	all = !s.open.groups.Has(group)

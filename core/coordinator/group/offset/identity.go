@@ -14,16 +14,10 @@ import (
 // failover intervenes. The record's timestamp does not help, because metadata snapshots keep
 // neither creation times nor deleted topics. As in Kafka, the new topic then gets the offset.
 
-// isDeleting calls the optional method of Topics.
-func isDeleting(topics Topics, name string) bool {
-	tracker, ok := topics.(interface{ IsDeleting(name string) bool })
-	return ok && tracker.IsDeleting(name)
-}
-
 // isStale reports whether an offset belongs to an earlier topic of the same name.
 func isStale(topics Topics, name string, committed, current kafka.TopicID) bool {
 	if committed.IsZero() {
-		return isDeleting(topics, name)
+		return topics.IsDeleting(name)
 	}
 	return !current.IsZero() && committed != current
 }
@@ -42,7 +36,7 @@ func (s *Store) lacksTopicID(at groupKey) bool {
 // ID for one of the commit's partitions. A transactional commit would make them wait.
 func (s *Store) AwaitsRewrite(topics Topics, c *Commit) bool {
 	for _, t := range c.Topics {
-		deleting := isDeleting(topics, t.Name)
+		deleting := topics.IsDeleting(t.Name)
 		if !deleting && s.adoption.keys.Len() == 0 {
 			continue
 		}

@@ -13,4 +13,6 @@ type Topics interface {
 	TopicName(id kafka.TopicID) (name string, ok bool)
 	// PartitionCount returns a topic's partition count, or 0 for an unknown topic.
 	PartitionCount(id kafka.TopicID) int32
+	// IsDeleting reports whether the offsets of a deleted topic of that name are still being deleted.
+	IsDeleting(name string) bool
 }

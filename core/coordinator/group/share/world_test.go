@@ -116,6 +116,8 @@ func (t *topics) set(name string, partitions int32) {
 	}
 }
 
+func (t *topics) IsDeleting(string) bool { return false }
+
 func (t *topics) TopicID(name string) (kafka.TopicID, bool) {
 	i := slices.Index(t.names, name)
 	return kafka.TopicID{byte(i + 1)}, i >= 0

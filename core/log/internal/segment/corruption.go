@@ -1,9 +1,11 @@
 package segment
 
 import (
+	"fmt"
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 	"odradek/core/task"
@@ -11,52 +13,61 @@ import (
 
 // Corruption is a range of a segment that does not hold what was written.
 type Corruption struct {
+	// File is the segment's file.
 	File string
 	// Position and Length are in bytes. The range starts and ends at batch boundaries.
 	Position, Length int64
 	// Offset is the end offset of the batch before the range, and End the base offset of the batch
 	// after it.
 	Offset, End kafka.Offset
-	Cause       error
-	// SuspectFrom is the offset from which the batches before the range may be foreign.
+	// Cause is the failed check.
+	Cause error
+	// SuspectFrom is Offset, or the start of the range's span if that differs from its digest. The
+	// valid batches from there on are readable, but may be those of another log. A reader that stores
+	// what it reads should wait for the repair, as it must at the range anyway.
 	SuspectFrom kafka.Offset
 
 	segment *Segment
-	// err is the error of a scan that reaches the range.
-	err error
 	// deleted is set when the whole range is below the log start offset.
 	deleted bool
 }
 
-// Start returns the boundary before a corrupt range.
-func Start(c *Corruption) index.Boundary {
+// Error implements error.
+func (c *Corruption) Error() string {
+	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", batchfile.ErrCorrupt, c.File,
+		c.Position, c.Offset, c.End-1, c.Cause)
+}
+
+// Unwrap returns batchfile.ErrCorrupt.
+func (c *Corruption) Unwrap() error { return batchfile.ErrCorrupt }
+
+// Start returns the boundary before the range.
+func (c *Corruption) Start() index.Boundary {
 	return index.Boundary{Base: c.Offset, Position: c.Position}
 }
 
-// After returns the boundary after a corrupt range.
-func After(c *Corruption) index.Boundary { return c.after() }
-
-func (c *Corruption) after() index.Boundary {
+// After returns the boundary after the range.
+func (c *Corruption) After() index.Boundary {
 	return index.Boundary{Base: c.End, Position: c.Position + c.Length}
 }
 
-// Of returns the segment that contains a corrupt range.
-func Of(c *Corruption) *Segment { return c.segment }
+// Segment returns the segment that contains the range.
+func (c *Corruption) Segment() *Segment { return c.segment }
 
 // IsCorrupt reports whether the segment has a known corrupt range.
 func (s *Segment) IsCorrupt() bool { return len(s.corrupt) > 0 }
 
-// AddCorruption records a corrupt range, and the error that Scan returns for it. It returns false
-// if the range overlaps a known one.
-func (s *Segment) AddCorruption(c *Corruption, err error, logStartOffset kafka.Offset) bool {
+// AddCorruption records a corrupt range. It returns false if the range overlaps a known one.
+func (s *Segment) AddCorruption(c *Corruption, logStartOffset kafka.Offset) bool {
 	at := 0
-	for at < len(s.corrupt) && s.corrupt[at].after().Position <= c.Position {
+	for at < len(s.corrupt) && s.corrupt[at].After().Position <= c.Position {
 		at++
 	}
-	if at < len(s.corrupt) && s.corrupt[at].Position < c.after().Position {
+	if at < len(s.corrupt) && s.corrupt[at].Position < c.After().Position {
 		return false
 	}
-	c.segment, c.err, c.deleted = s, err, c.End <= logStartOffset
+	c.segment = s
+	c.deleted = c.End <= logStartOffset
 	c.SuspectFrom = c.Offset
 	s.corrupt = slices.Insert(s.corrupt, at, c)
 	return true
@@ -66,16 +77,16 @@ func (s *Segment) AddCorruption(c *Corruption, err error, logStartOffset kafka.O
 // of them contains c, it changes nothing.
 func (s *Segment) Absorb(c *Corruption) {
 	first := s.CorruptionAt(c.Position)
-	last := s.CorruptionAt(c.after().Position - 1)
+	last := s.CorruptionAt(c.After().Position - 1)
 	if first != nil && first == last {
 		return
 	}
-	end := c.after()
+	end := c.After()
 	if first != nil {
 		c.Position, c.Offset = first.Position, first.Offset
 	}
 	if last != nil {
-		end = last.after()
+		end = last.After()
 	}
 	c.Length, c.End = end.Position-c.Position, end.Base
 	s.corrupt = slices.DeleteFunc(s.corrupt, func(other *Corruption) bool {
@@ -86,21 +97,23 @@ func (s *Segment) Absorb(c *Corruption) {
 // CorruptionsWithin returns the corrupt ranges that overlap r, in order.
 func (s *Segment) CorruptionsWithin(r digest.Range) (all []*Corruption) {
 	for _, c := range s.corrupt {
-		if c.Position < r.End && r.From < c.after().Position {
+		if c.Position < r.End && r.From < c.After().Position {
 			all = append(all, c)
 		}
 	}
 	return all
 }
 
-// EachCorruption visits the corrupt ranges that end after the log start offset. It marks the others
-// as deleted, so that scans skip them.
-func (s *Segment) EachCorruption(logStartOffset kafka.Offset, visit func(*Corruption)) {
+// AppendCorruptions appends the corrupt ranges that end after the log start offset. It marks the
+// others as deleted, so that scans skip them.
+func (s *Segment) AppendCorruptions(all []*Corruption, logStartOffset kafka.Offset) []*Corruption {
 	for _, c := range s.corrupt {
-		if c.deleted = c.End <= logStartOffset; !c.deleted {
-			visit(c)
+		c.deleted = c.End <= logStartOffset
+		if !c.deleted {
+			all = append(all, c)
 		}
 	}
+	return all
 }
 
 // RemoveCorruption discards a range that was repaired.
@@ -129,7 +142,7 @@ func (s *Segment) CorruptionFrom(offset kafka.Offset) *Corruption {
 // CorruptionAt returns the corrupt range that contains a position, or nil.
 func (s *Segment) CorruptionAt(position int64) *Corruption {
 	for _, c := range s.corrupt {
-		if c.Position <= position && position < c.after().Position {
+		if c.Position <= position && position < c.After().Position {
 			return c
 		}
 	}
@@ -139,7 +152,7 @@ func (s *Segment) CorruptionAt(position int64) *Corruption {
 // SkipCorruption returns the end of the corrupt range that contains a position, if there is one.
 func (s *Segment) SkipCorruption(position int64) (end index.Boundary, ok bool) {
 	if c := s.CorruptionAt(position); c != nil {
-		return c.after(), true
+		return c.After(), true
 	}
 	return index.Boundary{}, false
 }
@@ -148,7 +161,7 @@ func (s *Segment) SkipCorruption(position int64) (end index.Boundary, ok bool) {
 func (s *Segment) IntactFrom(offset kafka.Offset) index.Boundary {
 	for _, c := range slices.Backward(s.corrupt) {
 		if c.End <= offset {
-			return c.after()
+			return c.After()
 		}
 	}
 	return index.Boundary{Base: s.Base, Position: 0}
@@ -157,7 +170,7 @@ func (s *Segment) IntactFrom(offset kafka.Offset) index.Boundary {
 // dropCorruption discards the corrupt ranges that extend beyond position.
 func (s *Segment) dropCorruption(position int64) {
 	s.corrupt = slices.DeleteFunc(s.corrupt,
-		func(c *Corruption) bool { return c.after().Position > position })
+		func(c *Corruption) bool { return c.After().Position > position })
 }
 
 // Overwrite writes intact bytes over a corrupt range of an open segment, without syncing them. It

@@ -34,10 +34,10 @@ func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) erro
 			t.Pace(batchesPerPace)
 		}
 		if c := s.CorruptionAt(at); c != nil && c.deleted {
-			at = c.after().Position
+			at = c.After().Position
 			continue
 		} else if c != nil {
-			return c.err
+			return c
 		}
 		b, err := r.At(at)
 		if err == nil {

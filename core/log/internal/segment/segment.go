@@ -287,7 +287,7 @@ func (s *Segment) reload(t *task.Task, position int64, next kafka.Offset, scratc
 	}
 	for at := from; at < position; {
 		if c := s.CorruptionAt(at); c != nil {
-			at = c.after().Position
+			at = c.After().Position
 			continue
 		}
 		h, err := w.At(at)

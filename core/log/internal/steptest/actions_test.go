@@ -358,7 +358,8 @@ func (p *process) compact(t *task.Task) error {
 	}
 	h.allowCompaction(end)
 	config := log.CleanerConfig{KeyMapBytes: 4096, LoadFactor: 900_000}
-	_, err := log.NewCleaner(p.homes[p.model.home], new(random), config).Clean(t, p.log, dirt)
+	cleaner := log.NewCleaner(p.homes[p.model.home], new(random), config)
+	_, err := cleaner.Clean(t, p.log, dirt, func() bool { return false })
 	return err
 }
 

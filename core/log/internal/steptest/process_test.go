@@ -83,7 +83,7 @@ func (p *process) config() log.Config {
 // mount recovers a log directory and opens its journal.
 func (p *process) mount(t *task.Task, i int) error {
 	disk := p.mounts[i].Disk(p.disks[i])
-	recovered, err := log.RecoverWithin(t, disk, p.world.filesMax)
+	recovered, err := log.Recover(t, disk, p.world.filesMax)
 	if err != nil {
 		return err
 	}

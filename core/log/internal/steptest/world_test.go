@@ -224,7 +224,7 @@ func (p *process) checkLossIsNoticed(t *task.Task) error {
 	if err := log.RemoveLeftover(t, disk, logDir); err != nil {
 		return err
 	}
-	recovered, err := log.Recover(t, disk)
+	recovered, err := log.Recover(t, disk, 0)
 	if err == nil && !slices.Contains(recovered.Missing, partition()) {
 		return errors.New("the log is not reported as missing")
 	}

@@ -47,7 +47,7 @@ func TestAnUnfinishedJournalWaitExtendsADeadline(t *testing.T) {
 	var before, during time.Duration
 	loop.Spawn("append", func(on *task.Task) {
 		disk := disktest.New()
-		found, err := log.Recover(on, disk)
+		found, err := log.Recover(on, disk, 0)
 		suite.NoError(t, err)
 		options := journal.Options{FileBytes: 32 * env.BlockSize, CommitBytes: 4 * env.BlockSize}
 		options.Run, err = found.Begin(on, disk, 1, 1)

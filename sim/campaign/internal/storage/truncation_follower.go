@@ -90,7 +90,7 @@ func (f *Follower) follow(t *task.Task, w *env.World) error {
 
 // openLog recovers the log directory, and creates the log at the first startup.
 func (f *Follower) openLog(t *task.Task, w *env.World) (*log.Log, *journal.Journal, error) {
-	found, err := log.Recover(t, w.Disk)
+	found, err := log.Recover(t, w.Disk, 0)
 	if err != nil {
 		return nil, nil, err
 	}
