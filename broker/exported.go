@@ -10,7 +10,6 @@ import (
 	"odradek/controller/lineage"
 	"odradek/controller/snapshot"
 	"odradek/core/metadata/record"
-	"odradek/core/protocol/wiretag"
 	"odradek/core/shard"
 	"odradek/replica/replication"
 )
@@ -30,9 +29,6 @@ const (
 	// VotersChange is traced when the quorum leader appends a new voter set.
 	VotersChange = kraft.VotersChangeEvent
 )
-
-// NodeIDTag is the tagged field of DescribeQuorum with which a joining node reserves a node ID.
-const NodeIDTag = wiretag.NodeID
 
 // OriginProperty is the key in meta.properties that records how the node entered its cluster.
 const OriginProperty = membership.OriginProperty

@@ -52,12 +52,6 @@ func (s *Sessions) Impaired(id kafka.BrokerID) dirstate.Report {
 	return s.reports[id]
 }
 
-// IsFull reports whether a broker's last heartbeat reported all its log directories as full. s may
-// be nil.
-func (s *Sessions) IsFull(id kafka.BrokerID) bool {
-	return s.Impaired(id).Of(dirstate.AllDirs)&dirstate.Full != 0
-}
-
 // brokerState returns the state that affects all replicas of a broker. s may be nil.
 func (s *Sessions) brokerState(id kafka.BrokerID) dirstate.State {
 	report := s.Impaired(id)

@@ -8,9 +8,7 @@ type Watcher interface {
 // Watch is a Watcher's registration with one partition. The watcher owns it and may reuse it after
 // Unwatch.
 type Watch struct {
-	Owner Watcher
-	// Tag identifies the partition to the owner.
-	Tag        int
+	Owner      Watcher
 	list       *watchList
 	prev, next *Watch
 }

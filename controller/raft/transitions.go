@@ -22,7 +22,6 @@ const (
 	Follower
 	// Resigned was the epoch's leader, and will not lead that epoch again.
 	Resigned
-	roles
 )
 
 // String returns Kafka's name for the role.

@@ -155,12 +155,12 @@ type Chunk struct {
 	Length   int64
 }
 
-// Frame is a received frame, without its length prefix, in a reference-counted pooled buffer.
+// Frame is a received frame, without its length prefix, in a pooled buffer.
 type Frame struct {
-	// Payload is valid until the last Release. Its owner may write to it.
-	Payload []byte
-	pool    FramePool
-	refs    int32
+	// Payload is valid until Release. Its owner may write to it.
+	Payload  []byte
+	pool     FramePool
+	released bool
 }
 
 // FramePool recycles released frames.
@@ -168,28 +168,24 @@ type FramePool interface {
 	Recycle(f *Frame)
 }
 
-// NewFrame returns a frame with one reference. It is for implementations of Network.
+// NewFrame returns a frame that returns to pool. It is for implementations of Network.
 func NewFrame(payload []byte, pool FramePool) *Frame {
-	return &Frame{Payload: payload, pool: pool, refs: 1}
+	return &Frame{Payload: payload, pool: pool}
 }
 
 // Renew resets a recycled frame for reuse. It is for implementations of Network.
 func (f *Frame) Renew(payload []byte) {
-	f.Payload, f.refs = payload, 1
+	f.Payload = payload
+	f.released = false
 }
 
-// Retain adds a reference.
-func (f *Frame) Retain() { //sim:unreached only other programs call it
-	f.refs++
-}
-
-// Release drops a reference. The last Release returns the buffer to its pool.
+// Release returns the buffer to its pool. Call it once.
 func (f *Frame) Release() {
-	f.refs--
-	if f.refs < 0 { //sim:unreached only a failing run gets here
-		panic("a frame was released more often than it was retained")
+	if f.released { //sim:unreached only a failing run gets here
+		panic("a frame was released twice")
 	}
-	if f.refs == 0 && f.pool != nil {
+	f.released = true
+	if f.pool != nil {
 		f.pool.Recycle(f)
 	}
 }

@@ -55,9 +55,6 @@ func parseFileName(name string) (shard uint32, n int, ok bool) {
 	return uint32(s), int(number), err == nil
 }
 
-// StartBytes is the disk space that one shard's journal needs to open with default options.
-const StartBytes = filesMin * defaultFileBytes
-
 // openFiles reuses the shard's files from earlier runs, whose contents Begin has made obsolete. It
 // creates more files until there are filesMin.
 func (j *Journal) openFiles(t *task.Task) error {

@@ -117,14 +117,11 @@ func (w *Writer) Retire(before Mark) {
 	w.journal.writers.add(w, before.generation)
 }
 
-// Rest detaches the owner of a closed log, whose final State is state. That State is the only
-// record of the log's end, and its file may be recycled while other logs are still closing. For the
-// rest of the run, the journal therefore appends the State again whenever its file is to be
+// Rest detaches the owner of a closed log, whose final State is state, in pieces. That State is the
+// only record of the log's end, and its file may be recycled while other logs are still closing.
+// For the rest of the run, the journal therefore appends the State again whenever its file is to be
 // released.
-func (w *Writer) Rest(state []byte) { w.RestPieces([][]byte{state}) }
-
-// RestPieces is Rest for a State in pieces.
-func (w *Writer) RestPieces(state [][]byte) { w.owner = &closedOwner{w, state} }
+func (w *Writer) Rest(state [][]byte) { w.owner = &closedOwner{w, state} }
 
 // RewriteState rewrites the final State if Rest has been called. It serves a checkpoint that was
 // requested while the log was closing.

@@ -4,9 +4,6 @@ package kafka
 // requests with a different generation are rejected.
 type Generation int32
 
-// NoGeneration (-1) marks an offset commit from a client that is not a group member.
-const NoGeneration Generation = -1
-
 // MemberEpoch is an epoch of a consumer group (KIP-848). The group epoch, the target assignment's
 // epoch and each member's epoch share this type because they are compared with each other.
 type MemberEpoch int32

@@ -325,7 +325,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	// After Rest, the journal rewrites the final State itself and no longer calls l.Checkpoint.
 	l.closed, l.failed = true, ErrClosed
 	l.lastState = &final
-	l.writer.RestPieces(encoded)
+	l.writer.Rest(encoded)
 	if unchanged {
 		return 0, l.chain.Close()
 	}

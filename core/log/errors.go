@@ -5,7 +5,6 @@ import (
 
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/index"
-	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/textfile"
 )
@@ -29,8 +28,6 @@ var (
 	ErrCorrupt = batchfile.ErrCorrupt
 	// ErrSnapshot means that a producer snapshot is corrupt.
 	ErrSnapshot = producer.ErrSnapshot
-	// ErrState means that a State entry of the journal is malformed.
-	ErrState = logstate.ErrState
 	// ErrTextFile means that a checkpoint file or partition.metadata is malformed.
 	ErrTextFile = textfile.ErrTextFile
 )

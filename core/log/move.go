@@ -148,7 +148,7 @@ func (m *Move) targetError(err error) error {
 }
 
 // Paused reports whether a move makes appends fail with journal.ErrCongested.
-func (l *Log) Paused() bool { //sim:unreached only other programs call it
+func (l *Log) Paused() bool { //sim:unreached only tests call it
 	return l.move.paused
 }
 

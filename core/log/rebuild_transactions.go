@@ -13,17 +13,6 @@ import (
 	"odradek/core/task"
 )
 
-// RepairTransactionIndex checks every .txnindex file, and rebuilds those that are corrupt from the
-// log. Appends continue meanwhile. AbortedTransactions does the same for the files that it needs.
-func (l *Log) RepairTransactionIndex(t *task.Task) error {
-	for _, s := range slices.Clone(l.chain.Segments) {
-		if err := l.verifyTransactionIndex(t, s); err != nil && !errors.Is(err, ErrInterrupted) {
-			return err
-		}
-	}
-	return l.Failed()
-}
-
 // verifyTransactionIndex reads a segment's whole .txnindex, and rebuilds it if necessary.
 func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if !l.isValid(l.cursorAt(s)) {

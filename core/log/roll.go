@@ -65,13 +65,6 @@ func (l *Log) Roll() error {
 	return err
 }
 
-// RollsOften reports whether the two newest segments together are tiny.
-func (l *Log) RollsOften() bool { //sim:unreached only other programs call it
-	const tinyBytes = 16 << 10
-	n := len(l.chain.Segments)
-	return n >= 2 && l.chain.Segments[n-2].Size+l.chain.Segments[n-1].Size < tinyBytes
-}
-
 // rollTo starts a new segment at base, and requests a checkpoint. That syncs the old segment and
 // writes a producer snapshot at base, from which Kafka would rebuild the producer state.
 func (l *Log) rollTo(base kafka.Offset) error {

@@ -14,11 +14,6 @@ func (q *Queue[T]) Put(value T) {
 	q.signal.Notify()
 }
 
-// Len returns the number of queued values.
-func (q *Queue[T]) Len() int { //sim:unreached only other programs call it
-	return q.items.len()
-}
-
 // Take removes and returns the oldest value, blocking while the queue is empty. It returns
 // ErrDeadline if the deadline expires first.
 func (q *Queue[T]) Take(t *Task, deadline kafka.Instant, reason string) (T, error) {

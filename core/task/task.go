@@ -129,7 +129,7 @@ func (t *Task) Name() string { return t.name }
 func (t *Task) Class() Class { return t.class }
 
 // Loop returns the task's loop.
-func (t *Task) Loop() *Loop { //sim:unreached only other programs call it
+func (t *Task) Loop() *Loop { //sim:unreached the broker does not call it
 	return t.loop
 }
 

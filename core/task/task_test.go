@@ -94,10 +94,10 @@ func TestFutureAndQueue(t *testing.T) {
 		n, err := f.Await(t, kafka.Never, "the answer")
 		got = append(got, fmt.Sprint(n, err))
 		n, _ = f.Await(t, kafka.Never, "the answer")
-		got = append(got, fmt.Sprint(n, f.Done(), q.Len()))
+		got = append(got, fmt.Sprint(n, f.Done()))
 	})
 	run(l)
-	want := []string{"x<nil>", "y<nil>", "deadline exceeded", "42 <nil>", "42 true 0"}
+	want := []string{"x<nil>", "y<nil>", "deadline exceeded", "42 <nil>", "42 true"}
 	if !slices.Equal(got, want) {
 		t.Fatalf("got %q", got)
 	}

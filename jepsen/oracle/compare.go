@@ -164,15 +164,6 @@ func (c *Comparison) Stale() []string {
 	return out
 }
 
-// Compare returns the unlisted differences between one script's transcript and Kafka's.
-func Compare(name, transcript string) ([]Difference, error) {
-	c, err := NewComparison()
-	if err != nil {
-		return nil, err
-	}
-	return c.Add(name, transcript)
-}
-
 // Recorded returns Kafka's transcript of a script.
 func Recorded(name string) (string, error) {
 	content, err := kafkaFiles.ReadFile("testdata/kafka/" + name + ".txt")

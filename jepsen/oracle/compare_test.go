@@ -17,7 +17,7 @@ func TestTranscriptsMatchThemselves(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		differences, err := Compare(name, recorded)
+		differences, err := compareScript(name, recorded)
 		if err != nil || len(differences) > 0 {
 			t.Errorf("%s: %v %v", name, differences, err)
 		}
@@ -32,7 +32,7 @@ func TestDifferenceIsShownInItsExchange(t *testing.T) {
 	head := `send Metadata v0 {Topics: [{Topic: "$plain"}, {Topic: "$wide"}]}`
 	broken := strings.Replace(recorded,
 		`ErrorCode NONE, Topic "$wide"`, `ErrorCode NONE, Topic "wide"`, 1)
-	differences, err := Compare("metadata", broken)
+	differences, err := compareScript("metadata", broken)
 	if err != nil || len(differences) != 1 || differences[0].Exchange != head {
 		t.Fatalf("%v %v", differences, err)
 	}
@@ -142,4 +142,13 @@ func mustRecorded(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	return recorded
+}
+
+// compareScript returns the unlisted differences between one script's transcript and Kafka's.
+func compareScript(name, transcript string) ([]Difference, error) {
+	c, err := NewComparison()
+	if err != nil {
+		return nil, err
+	}
+	return c.Add(name, transcript)
 }

@@ -145,3 +145,19 @@ func TestParserNeverPanics(t *testing.T) {
 		}
 	})
 }
+
+// heads returns the lines with which the statement starts its exchanges in a transcript. It returns
+// nil for statements that start no exchange, such as comments.
+func (s *statement) heads() []string {
+	switch s.verb {
+	case send, post:
+		var lines []string
+		for _, version := range s.versions {
+			lines = append(lines, s.head(version))
+		}
+		return lines
+	case receive, raw, topic, define, login, grant, revoke:
+		return []string{s.head(0)}
+	}
+	return nil
+}

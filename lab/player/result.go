@@ -194,9 +194,3 @@ func (r *Result) WriteStory(w io.Writer) error {
 	_, err := io.WriteString(w, text.String())
 	return err
 }
-
-// IsBug reports whether an error of a Session is a bug in Odradek, and not a problem with the line.
-func IsBug(err error) bool {
-	_, isFailure := errors.AsType[*sim.Failure](err)
-	return isFailure
-}

@@ -103,9 +103,6 @@ func (s *Session) File() *scenario.File { return s.run.file }
 // Story returns the story so far.
 func (s *Session) Story() []Line { return slices.Clone(s.run.stage.Story) }
 
-// Expectations returns the results of the expect statements so far.
-func (s *Session) Expectations() []Expectation { return slices.Clone(s.run.expectations) }
-
 // Measures returns what the clients have measured so far.
 func (s *Session) Measures() clients.Measures { return s.run.clients.Measures() }
 

@@ -12,6 +12,7 @@ import (
 	"odradek/jepsen/history"
 	"odradek/lab/player"
 	"odradek/lab/scenario"
+	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/story"
 )
@@ -188,7 +189,7 @@ func playRandomSession(t *testing.T, seed int) {
 			line = strings.Replace(line, "N", pick("1", "2", "3", "controller"), 1)
 			line = strings.Replace(line, "D", pick("2ms", "300ms", "4s", "20s"), 1)
 		}
-		if err := session.Do(t.Context(), line); player.IsBug(err) {
+		if err := session.Do(t.Context(), line); isBug(err) {
 			t.Fatalf("%v\n%s%s", err, session.File().Text, line)
 		}
 		session.State()
@@ -212,4 +213,10 @@ wait 1s`, player.Options{})
 			t.Errorf("the copy on %s is acknowledged: %v", r.Node, got)
 		}
 	}
+}
+
+// isBug reports whether an error of a Session is a bug in Odradek, and not a problem with the line.
+func isBug(err error) bool {
+	_, isFailure := errors.AsType[*sim.Failure](err)
+	return isFailure
 }

@@ -85,7 +85,7 @@ func TestThePanicOfARuleIsNoBugInTheBroker(t *testing.T) {
 	file := parse(t, "variant majority\ntopic t\nproducer p\nproduce p t a")
 	file.Scope.Protocol.Commit = func(p variant.Progress) kafka.Offset { return p.Replicas[9].Flushed }
 	result, err := player.Play(t.Context(), file, player.Options{})
-	if result.Outcome != player.Invalid || player.IsBug(err) ||
+	if result.Outcome != player.Invalid || isBug(err) ||
 		!strings.Contains(err.Error(), "variants_test.go") {
 		t.Errorf("%s: %v", result.Outcome, err)
 	}

@@ -34,12 +34,6 @@ const LevelKey = "compatibilityLevel"
 // Settings is the config of a scope, with the keys that GET /config returns.
 type Settings map[string]json.RawMessage
 
-// Level returns the compatibility level, or "" if it is not set.
-func (s Settings) Level() (level string) {
-	_ = json.Unmarshal(s[LevelKey], &level) // fails only if there is none
-	return level
-}
-
 func scoped(resource, scope string) string {
 	if scope == "" {
 		return Path(resource)

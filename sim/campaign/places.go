@@ -7,9 +7,6 @@ import (
 	"odradek/sim/disk"
 )
 
-// Places returns the crash points: the disk operations at which crashes are injected.
-func Places() []disk.Place { return shape.AllCrashPoints() }
-
 // PlacesHit summarizes which crash points were hit.
 type PlacesHit struct {
 	// Places counts all crash points, and Hit those with at least one crash.
@@ -20,8 +17,7 @@ type PlacesHit struct {
 	// Never names the crash points that were not hit. NeverAt names the moments without a crash at the
 	// points that were hit.
 	Never, NeverAt []string
-	// Unnamed lists the disk operations that brokers performed but that the function Places does not
-	// list.
+	// Unnamed lists the disk operations that brokers performed but that are not crash points.
 	Unnamed []string
 }
 

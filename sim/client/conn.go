@@ -210,9 +210,6 @@ func (c *Conn) reportMisuse() {
 	}
 }
 
-// Pending returns the number of calls awaiting a response.
-func (c *Conn) Pending() int { return len(c.pending) }
-
 // Deadline returns the deadline for a request sent now.
 func (c *Conn) Deadline(t *task.Task) kafka.Instant {
 	if c.sound {

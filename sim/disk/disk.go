@@ -253,11 +253,6 @@ func (d *Disk) DelayWrites(delay time.Duration) {
 	d.disturbWhile(disturbance.DiskSlow, &d.writeDelay, delay > 0)
 }
 
-// Unclean reports whether a power loss now could lose anything.
-func (d *Disk) Unclean() bool {
-	return len(d.unclean) > 0 || len(d.changes) > 0 || len(d.operations) > 0
-}
-
 // Heal ends all device faults: it resumes I/O, restores the free space and makes every page
 // readable.
 func (d *Disk) Heal() { d.HealExcept() }

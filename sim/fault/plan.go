@@ -179,15 +179,6 @@ func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
 	return d.Value, true
 }
 
-// Draws returns the number of draws of a kind on a node. Two runs of the same seed must have the
-// same count.
-func (p *Plan) Draws(k Kind, node int) uint32 {
-	if node+1 >= len(p.draws) {
-		return 0
-	}
-	return p.draws[node+1][k]
-}
-
 func (p *Plan) decide(d Decision) uint64 {
 	if p.replay != nil {
 		return p.replayedValue(d)

@@ -100,9 +100,6 @@ func mix(h, x uint64) uint64 {
 // Events returns the number of events so far.
 func (t *Trace) Events() uint64 { return t.events }
 
-// Hash returns the current rolling hash.
-func (t *Trace) Hash() uint64 { return t.hash }
-
 // Checkpoints returns the rolling hash after each Window events.
 func (t *Trace) Checkpoints() []uint64 { return t.checkpoints }
 

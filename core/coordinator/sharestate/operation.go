@@ -7,9 +7,6 @@ import (
 	"odradek/core/kafka"
 )
 
-// NoStateEpoch is an absent state epoch. An initialization or a write with it is rejected.
-const NoStateEpoch = -1
-
 // Operation is the part of a share state request that concerns one share partition. The partitions
 // of a request usually have different coordinators, so a Coordinator accepts single operations, not
 // whole requests.

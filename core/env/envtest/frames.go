@@ -183,22 +183,6 @@ func ownerCases() []Case {
 			p.done()
 		}),
 		one("held frames keep their bytes", heldFrames),
-		one("a frame with two holders", func(s *Scene) {
-			p := s.connect(ample())
-			p.server.hold = true
-			send(p.dialled, "first")
-			p.server.awaitFrames(1)
-			f := p.server.held[0]
-			f.Retain()
-			f.Release()
-			send(p.dialled, "SECOND", "THIRD")
-			p.server.awaitFrames(3)
-			s.That(string(f.Payload) == "first", "the frame became %q", f.Payload)
-			for _, f := range p.server.held {
-				f.Release()
-			}
-			p.done()
-		}),
 	}
 }
 

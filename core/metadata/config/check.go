@@ -55,36 +55,6 @@ func listOf(allowed ...string) check { return check{kind: itemsOneOf, allowed: a
 
 func someOf(allowed ...string) check { return check{kind: itemsOneOfNotEmpty, allowed: allowed} }
 
-// Valid describes a setting's valid values for the reference pages. It returns "" if any value of
-// the type is valid.
-func (d *Definition) Valid() string { //sim:unreached only dev/docs calls it
-	switch c := d.check; c.kind {
-	case atLeast:
-		return fmt.Sprintf("%d or more", c.low)
-	case between:
-		return fmt.Sprintf("%d to %d", c.low, c.high)
-	case betweenOr:
-		return fmt.Sprintf("%d to %d, or %d", c.low, c.high, c.or)
-	case oneOf, oneOfAnyCase:
-		return "one of " + strings.Join(c.allowed, ", ")
-	case itemsOneOfNotEmpty:
-		return "one or more of " + strings.Join(c.allowed, ", ")
-	case itemsOneOf:
-		return "any of " + strings.Join(c.allowed, ", ")
-	case throttledReplicas:
-		return "* or partition:broker, separated by commas"
-	case brokerIDs:
-		return "node IDs, separated by commas"
-	case topicPrefixes:
-		return "topic names, or prefixes that end in *, separated by commas"
-	case notEmpty:
-		return "not empty"
-	case offsetReset:
-		return "one of latest, earliest, by_duration:PnDTnHnMn.nS"
-	}
-	return ""
-}
-
 // test validates a canonical value. Its errors are of type *InvalidValue.
 func (c check) test(name string, kind Type, canonical string) error {
 	if kind == List {

@@ -53,27 +53,6 @@ const (
 	AssignorRange   = "range"
 )
 
-// MigrationPolicy is the allowed direction of online migration between the group protocols
-// (KIP-848). An empty group can always change protocol.
-type MigrationPolicy string
-
-// The migration policies. The setting is case-insensitive, and GroupSettings converts it to these
-// lower-case values.
-const (
-	MigrateBothWays MigrationPolicy = "bidirectional"
-	MigrateUp       MigrationPolicy = "upgrade"
-	MigrateDown     MigrationPolicy = "downgrade"
-	MigrateNever    MigrationPolicy = "disabled"
-)
-
-// AllowsUpgrade reports whether a classic group may become a consumer group.
-func (p MigrationPolicy) AllowsUpgrade() bool { return p == MigrateBothWays || p == MigrateUp }
-
-// AllowsDowngrade reports whether a consumer group may become a classic one.
-func (p MigrationPolicy) AllowsDowngrade() bool {
-	return p == MigrateBothWays || p == MigrateDown
-}
-
 // GroupSettings holds a node's effective settings for groups. All times are in milliseconds.
 type GroupSettings struct {
 	// ConsumerProtocol is set if the consumer protocol (KIP-848) is enabled. The classic protocol
@@ -121,8 +100,9 @@ type ConsumerGroupSettings struct {
 	MaxSize int
 	// Assignors lists the available assignors without duplicates. It is never empty, and the first is
 	// the default.
-	Assignors       []string
-	MigrationPolicy MigrationPolicy
+	Assignors []string
+	// MigrationPolicy is group.consumer.migration.policy, in lower case.
+	MigrationPolicy string
 }
 
 // OffsetSettings configures committed offsets and __consumer_offsets.
@@ -171,7 +151,7 @@ func (l Layers) GroupSettings() GroupSettings {
 			RegexRefreshIntervalMs:  long(ConsumerRegexRefreshIntervalMs),
 			MaxSize:                 int(long(ConsumerMaxSize)),
 			Assignors:               splitList(text(ConsumerAssignors)),
-			MigrationPolicy:         MigrationPolicy(strings.ToLower(text(ConsumerMigrationPolicy))),
+			MigrationPolicy:         strings.ToLower(text(ConsumerMigrationPolicy)),
 		},
 		Offsets: OffsetSettings{
 			MetadataMaxBytes:         int(long(OffsetMetadataMaxBytes)),

@@ -21,20 +21,10 @@ offsets.topic.replication.factor=+2
 `})
 	got := node.Groups
 	if got.ConsumerProtocol || !slices.Equal(got.Consumer.Assignors, []string{"range", "uniform"}) ||
-		got.Consumer.MigrationPolicy != config.MigrateUp || got.Offsets.RetentionMs != 120_000 ||
+		got.Consumer.MigrationPolicy != "upgrade" || got.Offsets.RetentionMs != 120_000 ||
 		got.Offsets.TopicCompression != batch.LZ4 || got.Offsets.TopicReplicationFactor != 2 ||
 		len(warnings) > 0 {
 		t.Errorf("%+v %v", got, warnings)
-	}
-}
-
-func TestMigrationPolicies(t *testing.T) {
-	for policy, want := range map[config.MigrationPolicy][2]bool{
-		config.MigrateBothWays: {true, true}, config.MigrateUp: {true, false},
-		config.MigrateDown: {false, true}, config.MigrateNever: {false, false}} {
-		if got := [2]bool{policy.AllowsUpgrade(), policy.AllowsDowngrade()}; got != want {
-			t.Errorf("%s: %v", policy, got)
-		}
 	}
 }
 

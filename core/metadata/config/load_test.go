@@ -50,7 +50,7 @@ func TestDefaults(t *testing.T) {
 				HeartbeatIntervalMs: 5000, MinHeartbeatIntervalMs: 5000, MaxHeartbeatIntervalMs: 15000,
 				AssignmentIntervalMs: 1000, MaxAssignmentIntervalMs: 15000,
 				RegexRefreshIntervalMs: 600000, MaxSize: 1<<31 - 1,
-				Assignors: []string{"uniform", "range"}, MigrationPolicy: config.MigrateBothWays},
+				Assignors: []string{"uniform", "range"}, MigrationPolicy: "bidirectional"},
 			Offsets: config.OffsetSettings{MetadataMaxBytes: 4096, RetentionMs: 7 * 24 * 3600_000,
 				RetentionCheckIntervalMs: 600000, CommitTimeoutMs: 5000, TopicPartitions: 50,
 				TopicReplicationFactor: 1, TopicSegmentBytes: 100 << 20}},

@@ -56,8 +56,6 @@ const (
 	Disputed
 	// Wrong means that the other nodes contradict the clock.
 	Wrong
-	// Statuses is the number of statuses.
-	Statuses
 )
 
 // String returns the status as a metric label.

@@ -72,9 +72,6 @@ func (l *Lane) id() int32 {
 	return l.number
 }
 
-// Number returns the lane's zero-based index in the run.
-func (l *Lane) Number() int { return int(l.number) }
-
 // Scheduler returns the lane's scheduler.
 func (l *Lane) Scheduler() *Scheduler { return l.scheduler }
 
@@ -256,6 +253,3 @@ func (l *Lane) FinishDoom() {
 		end()
 	}
 }
-
-// Lanes returns all lanes, including a stand-in for each dead one, in creation order.
-func (s *Scheduler) Lanes() []*Lane { return s.lanes }

@@ -31,14 +31,6 @@ type Event struct {
 	next  *Event
 }
 
-// At returns when the event is due, or kafka.Never if it is not set.
-func (e *Event) At() kafka.Instant {
-	if e.index < 0 {
-		return kafka.Never
-	}
-	return e.at
-}
-
 // Pending reports whether the event is in the heap.
 func (e *Event) Pending() bool { return e.index >= 0 }
 
@@ -76,9 +68,6 @@ func New(seed uint64) *Scheduler {
 
 // Now returns the current simulated time.
 func (s *Scheduler) Now() kafka.Instant { return s.now }
-
-// Pending returns the number of queued events.
-func (s *Scheduler) Pending() int { return len(s.heap) }
 
 // Next returns when the next event is due, or kafka.Never if there is none.
 func (s *Scheduler) Next() kafka.Instant {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"odradek/core/env"
-	"odradek/core/internal/fileio"
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
@@ -57,11 +56,6 @@ func ReadOffsets(t *task.Task, disk env.Disk, name string) ([]PartitionOffset, e
 	}
 	order.SortStable(offsets, ComparePartitions)
 	return offsets, nil
-}
-
-// WriteOffsets replaces a checkpoint of the log directory. The caller must sync the directory.
-func WriteOffsets(t *task.Task, disk env.Disk, name string, offsets []PartitionOffset) error {
-	return fileio.Replace(t, disk, name, EncodeOffsets(offsets))
 }
 
 // EncodeOffsets returns the text of a checkpoint of the log directory.

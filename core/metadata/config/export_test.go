@@ -1,0 +1,4 @@
+package config
+
+// IsChecked reports whether a setting rejects some values of its type.
+func (d *Definition) IsChecked() bool { return d.check.kind != anything }
