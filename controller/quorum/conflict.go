@@ -22,15 +22,6 @@ import (
 // The node exchanges nothing else with a peer of another history. If that peer is a leader, and
 // this node's own history has no leader, the node stops.
 
-// lineageMachine is a Machine that tracks the lineage of its log: the data that distinguishes one
-// metadata history from another.
-type lineageMachine interface {
-	Lineage() lineage.Lineage
-	HasRegistered(t *task.Task, id kafka.BrokerID) bool
-	LeaderCommitted(to kafka.Offset)
-	Conflict(fatal error)
-}
-
 // conflictTimeouts is how long, in fetch timeouts, a conflict must last before this node stops.
 // Throughout that time, the only reachable leader must have another history. If that leader has
 // lost its majority, it resigns before the time is up, and so cannot make this node stop.
@@ -61,10 +52,6 @@ type conflictPeriod struct{ first, last kafka.Instant }
 // exchangeChecked is like exchangeWithin, but fails if the peer has another history.
 func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	deadline kafka.Instant) (*raft.Response, error) {
-	h, ok := q.Machine.(lineageMachine)
-	if !ok {
-		return q.exchangeWithin(t, to, e, deadline)
-	}
 	timeout := deadline.Since(t.Now())
 	vote, votes := e.Request.(*raft.Vote)
 	_, fetches := e.Request.(*raft.Fetch)
@@ -72,30 +59,30 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	// BeginQuorumEpoch and EndQuorumEpoch need no probe here, because their recipient probes the
 	// leader.
 	if _, known := q.probes[e.To]; (votes || fetches) && !known || votes && vote.Pre {
-		if err := q.checkPeer(t, h, to, e.To, q.probeEpoch(), false); err != nil {
+		if err := q.checkPeer(t, to, e.To, q.probeEpoch(), false); err != nil {
 			return nil, err
 		}
 	}
-	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(t, h, e.To) {
+	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(t, e.To) {
 		return &raft.Response{Epoch: p.epoch, Leader: p.leader}, nil
 	}
 	response, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
 	switch {
 	case errors.Is(err, errOtherQuorum) && !votes && !fetches:
-		_ = q.checkPeer(t, h, to, e.To, q.probeEpoch(), false) // probe only to log any history conflict
+		_ = q.checkPeer(t, to, e.To, q.probeEpoch(), false) // probe only to log any history conflict
 	case err != nil:
 	case fetches && response.Code == kafka.None:
 		if !q.isVerified(e.To, response.Epoch) {
-			err = q.checkPeer(t, h, to, e.To, response.Epoch, true)
+			err = q.checkPeer(t, to, e.To, response.Epoch, true)
 		}
 		if err == nil && !q.isVerified(e.To, response.Epoch) {
 			err = errUnverified
 		}
 		if err == nil {
-			h.LeaderCommitted(response.HighWatermark)
+			q.Machine.LeaderCommitted(response.HighWatermark)
 		}
 	case response.Epoch > max(q.Epoch(), q.probes[e.To].epoch):
-		err = q.checkPeer(t, h, to, e.To, response.Epoch, false)
+		err = q.checkPeer(t, to, e.To, response.Epoch, false)
 	}
 	return response, err
 }
@@ -115,8 +102,7 @@ func (q *Quorum) isVerified(id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
 // isUnverifiedLeader reports whether id is another node whose leadership is known only from other
 // nodes or from quorum-state.
 func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
-	_, checks := q.Machine.(lineageMachine)
-	return checks && id != q.Self.ID && !q.isVerified(id, q.Epoch())
+	return id != q.Self.ID && !q.isVerified(id, q.Epoch())
 }
 
 // mayRequestVote reports whether a voter's vote can be trusted. Raft assumes that no voter loses
@@ -127,7 +113,7 @@ func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
 // Apache Kafka counts the vote of an empty voter. Here, three static voters hold no election while
 // one is down and another is empty. A voter that has fetched only a part of its lost log is not
 // recognized, and can help elect a voter that lacks committed records.
-func (q *Quorum) mayRequestVote(t *task.Task, h lineageMachine, id kafka.BrokerID) bool {
+func (q *Quorum) mayRequestVote(t *task.Task, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {
 			return false
@@ -136,7 +122,7 @@ func (q *Quorum) mayRequestVote(t *task.Task, h lineageMachine, id kafka.BrokerI
 	// Do not count on a voter that once had a log and now has none. A quorum of two voters is exempt,
 	// because each voter has all committed records.
 	if q.probes[id].empty && len(q.Voters()) > 2 && !q.Reconfigurable() &&
-		h.HasRegistered(t, id) {
+		q.Machine.HasRegistered(t, id) {
 		q.World.Log.Warn("a voter has lost its metadata log and cannot vote until it has caught up",
 			"broker", id, "remedy", "mount its disk or start the other voters; if a majority of the "+
 				"disks is permanently lost, stop those nodes and restart this one with --lost-voters")
@@ -150,13 +136,14 @@ func (q *Quorum) mayRequestVote(t *task.Task, h lineageMachine, id kafka.BrokerI
 // records that this node has applied, and a running process cannot undo applied records. A restart
 // discards those records, unless they are already in a snapshot.
 func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
-	h, ok := q.Machine.(lineageMachine)
-	if !ok || h.Lineage().IsEmpty() || q.Epoch()-h.Lineage().Last.LeaderEpoch < GenerationGap {
+	own := q.Machine.Lineage()
+	if own.IsEmpty() || q.Epoch()-own.Last.LeaderEpoch < GenerationGap {
 		return false
 	}
-	h.Conflict(fmt.Errorf("%w: node %d has recovered it with --lost-voters, and lacks changes that "+
+	err := fmt.Errorf("%w: node %d has recovered it with --lost-voters, and lacks changes that "+
 		"this node has applied. To give them up, restart this node. If it exits again, first move "+
-		"only %s-0 out of its log directory", lineage.ErrMetadataHistory, leader, kafka.MetadataTopic))
+		"only %s-0 out of its log directory", lineage.ErrMetadataHistory, leader, kafka.MetadataTopic)
+	q.Machine.Conflict(err)
 	return true
 }
 
@@ -177,22 +164,21 @@ func (q *Quorum) lacks(b image.Provenance) bool {
 // the election state. An unreachable sender is accepted, and is probed before its records are
 // applied.
 func (q *Quorum) rejectsLeader(t *task.Task, id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
-	h, ok := q.Machine.(lineageMachine)
-	if !ok || id == q.Self.ID || epoch < q.Epoch() || epoch == q.Epoch() && id == q.Leader() ||
-		h.Lineage().IsEmpty() {
+	if id == q.Self.ID || epoch < q.Epoch() || epoch == q.Epoch() && id == q.Leader() ||
+		q.Machine.Lineage().IsEmpty() {
 		return false
 	}
 	to := q.contact(id)
-	return to != nil && errors.Is(q.checkPeer(t, h, to, id, epoch, false), lineage.ErrMetadataHistory)
+	return to != nil && errors.Is(q.checkPeer(t, to, id, epoch, false), lineage.ErrMetadataHistory)
 }
 
 // checkPeer probes a peer and records the result. The probe carries epoch, which must not exceed
 // the peer's own epoch, because a higher one would depose a leader. The error wraps
 // lineage.ErrMetadataHistory if the peer has another history.
-func (q *Quorum) checkPeer(t *task.Task, h lineageMachine, to *peer.Peer, id kafka.BrokerID,
+func (q *Quorum) checkPeer(t *task.Task, to *peer.Peer, id kafka.BrokerID,
 	epoch kafka.LeaderEpoch, mayDownload bool) error {
 	began := t.Now()
-	p := &probe{q: q, to: to, id: id, own: h.Lineage(), mayDownload: mayDownload}
+	p := &probe{q: q, to: to, id: id, own: q.Machine.Lineage(), mayDownload: mayDownload}
 	// Skip the probe: this node has no history to compare. mayDownload is set only after the peer has
 	// served a Fetch, so the peer is known to be the leader.
 	if p.own.IsEmpty() && mayDownload {
@@ -216,7 +202,7 @@ func (q *Quorum) checkPeer(t *task.Task, h lineageMachine, to *peer.Peer, id kaf
 		fatal = fmt.Errorf("%w (leader: node %d at %s). This node's metadata and partitions are "+
 			"unchanged; %s", err, id, to.Address(), conflictRemedy)
 	}
-	h.Conflict(fatal)
+	q.Machine.Conflict(fatal)
 	return err
 }
 

@@ -208,9 +208,7 @@ func (p *probe) compareLineages() error {
 // to the first batch header, because the whole batch may be too large to cross a slow link within
 // the fetch timeout.
 func (q *Quorum) completeProbe(response *kmsg.FetchResponse) {
-	if h, ok := q.Machine.(lineageMachine); ok {
-		response.UnknownTags.Set(wiretag.Lineage, h.Lineage().Encode())
-	}
+	response.UnknownTags.Set(wiretag.Lineage, q.Machine.Lineage().Encode())
 	p := &response.Topics[0].Partitions[0]
 	p.RecordBatches = p.RecordBatches[:min(len(p.RecordBatches), batch.HeaderSize)]
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/controller/lineage"
 	"odradek/controller/raft"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -36,6 +37,15 @@ type Machine interface {
 	// AppendVoters is called on the leader to append a VotersRecord. The Machine must then call
 	// VotersAppended.
 	AppendVoters(nodes []record.VoterNode)
+
+	// Lineage returns the data that distinguishes the log's committed prefix from other histories.
+	Lineage() lineage.Lineage
+	// HasRegistered reports whether a node may have held a part of the log.
+	HasRegistered(t *task.Task, id kafka.BrokerID) bool
+	// LeaderCommitted receives the high watermark in a Fetch response of the leader.
+	LeaderCommitted(to kafka.Offset)
+	// Conflict counts a peer that has another history. If fatal is not nil, it stops the node.
+	Conflict(fatal error)
 }
 
 // Config configures a Quorum.

@@ -28,8 +28,8 @@ func (c *Coordinator) admitsMember(s *Step, id string, q kmsg.Request) bool {
 	if !joins && !grows {
 		return true
 	}
-	g, exists := c.group(id).(sized)
-	if !exists {
+	g := c.group(id)
+	if g == nil {
 		return !joins || c.admitsGroup(s, id, 0)
 	}
 	if u, _ := c.ledger.groups.Get(id); u.state < u.peak {

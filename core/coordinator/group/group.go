@@ -3,6 +3,8 @@ package group
 import (
 	"iter"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/coordinator/group/classic"
 	"odradek/core/coordinator/group/internal/timer"
 	"odradek/core/coordinator/group/offset"
@@ -25,6 +27,11 @@ type Group interface {
 	// State returns the state name reported by ListGroups.
 	State() string
 	ProtocolType() string
+	// Size returns the number of members.
+	Size() int
+	// Bytes returns the approximate memory of the group, and Growth what a request would add to it.
+	Bytes() int
+	Growth(kmsg.Request) int
 	// Begin starts the member sessions after loading.
 	Begin(s *Step)
 	// Expired handles one of the group's timers.

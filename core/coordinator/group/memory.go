@@ -8,18 +8,10 @@ import (
 	"odradek/core/assert"
 	"odradek/core/base/budget"
 	"odradek/core/order"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // entryBytes is the approximate memory of a group in the coordinator's tables, apart from its ID.
 const entryBytes = 320
-
-// sized is implemented by every type of group.
-type sized interface {
-	Bytes() int
-	Growth(kmsg.Request) int
-}
 
 // ledger holds the approximate memory of each group and family. Invariant: the groups add up to the
 // account's balance.
@@ -70,7 +62,7 @@ func (c *Coordinator) recount(id string) {
 }
 
 func (c *Coordinator) stateBytes(id string) int {
-	if g, ok := c.group(id).(sized); ok {
+	if g := c.group(id); g != nil {
 		return entryBytes + len(id) + g.Bytes()
 	}
 	return 0

@@ -13,16 +13,12 @@ import (
 func (c *Coordinator) MemberCounts(from string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for id, g := range c.groups.From(from) {
-			if !yield(id, g.(populated).Size()) {
+			if !yield(id, g.Size()) {
 				return
 			}
 		}
 	}
 }
-
-type populated interface{ Size() int }
-
-var _ = []populated{classicGroup{}, (*consumerGroup)(nil), shareGroup{}, (*streamsGroup)(nil)}
 
 // Offsets yields a group's offsets in key order, without those of open transactions. Their records
 // may not be committed yet. The coordinator must not change during iteration.
