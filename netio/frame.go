@@ -19,7 +19,6 @@ type pooledFrame struct {
 
 // wrap returns a frame for the first size bytes of b and counts it as delivered on c.
 func (s *Shard) wrap(c *conn, b buffer, size int) *env.Frame {
-	s.framesOut++
 	s.deliveredBytes += int64(size)
 	c.delivered += int64(size)
 	payload := b.bytes[:size:size]
@@ -38,7 +37,6 @@ func (s *Shard) wrap(c *conn, b buffer, size int) *env.Frame {
 // Recycle is called by the last Frame.Release.
 func (p *pooledFrame) Recycle(f *env.Frame) {
 	s := p.shard
-	s.framesOut--
 	s.deliveredBytes -= p.size
 	p.conn.delivered -= p.size
 	p.conn.addBuffered(-p.size)

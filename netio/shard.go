@@ -60,11 +60,10 @@ type Shard struct {
 	// plaintext and ciphertext are the shared TLS buffers, allocated on first use.
 	plaintext, ciphertext []byte
 	sendBuffers
-	// bufferedBytes is the size of all unreleased frames, including partial ones. deliveredBytes and
-	// framesOut are the size and number of the delivered ones.
+	// bufferedBytes is the size of all unreleased frames, including partial ones. deliveredBytes is
+	// the size of the delivered ones.
 	bufferedBytes  int64
 	deliveredBytes int64
-	framesOut      int
 	lingers        int
 	// limitedBytes is the part of bufferedBytes held by unauthenticated connections, to which
 	// Options.InitialFrameBytesMax applies. If it exceeds limitedBytesMax, some of them are evicted.

@@ -31,7 +31,6 @@ var ErrCorrupt = errors.New("corrupt journal")
 // Journal is a shard's write-ahead log. Its methods must be called on the shard's loop.
 type Journal struct {
 	disk    env.Disk
-	loop    *task.Loop
 	options Options
 	shard   uint32
 	table   *crc32.Table
@@ -191,7 +190,7 @@ func Open(
 	options.check()
 	assert.That(options.Run.Number > 0, "Begin is called before a journal is opened")
 	j := &Journal{
-		disk: disk, loop: loop, options: options, shard: uint32(shard), table: castagnoli(),
+		disk: disk, options: options, shard: uint32(shard), table: castagnoli(),
 		writers: writers{regularMax: options.FileBytes - 2*env.BlockSize},
 	}
 	err := j.openFiles(t)

@@ -416,9 +416,8 @@ type scanned struct {
 	entries  int64
 	position int64
 	// next is the sequence of the entry after the last.
-	next       Sequence
-	generation uint64
-	oldest     uint64
+	next   Sequence
+	oldest uint64
 	// torn is set if an incomplete frame starts at position. ended is set if the file has an end frame
 	// or is full.
 	torn, ended bool
@@ -433,7 +432,7 @@ type scanned struct {
 func (p *Past) scan(
 	t *task.Task, f *oldFile, visit func(Entry) error,
 ) (end scanned, err error) {
-	end.next, end.generation = f.first, f.generation
+	end.next = f.first
 	for end.position+env.BlockSize <= f.file.Size() {
 		block, err := f.read(t, end.position, env.BlockSize)
 		if err != nil {

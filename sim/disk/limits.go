@@ -15,8 +15,6 @@ type Descriptors struct {
 	// limit applies while limited is set.
 	limit   int
 	limited bool
-	// Rejections counts the calls that have failed with env.ErrNoDescriptors.
-	Rejections int
 	// OnSegmentOpened, if set, is called with a shard's number of open segments on one disk.
 	OnSegmentOpened func(segments int)
 	// OnSegmentCreated, if set, is called with the name of each new segment.
@@ -64,7 +62,6 @@ func (m *Mount) needDescriptor() error {
 	if t == nil || !t.limited || m.lane.Gone() || t.Open() < t.limit {
 		return nil
 	}
-	t.Rejections++
 	return env.ErrNoDescriptors
 }
 

@@ -60,7 +60,6 @@ type listener struct {
 	address env.Address
 	options env.Options
 	handler env.ConnHandler
-	closed  bool
 }
 
 // Stack is one shard's env.Network; it lives as long as its process.
@@ -171,7 +170,6 @@ func (l *listener) Address() env.Address { return l.address }
 
 // Close stops accepting.
 func (l *listener) Close() {
-	l.closed = true
 	g := l.group
 	g.listeners = slices.DeleteFunc(g.listeners, func(o *listener) bool { return o == l })
 }

@@ -120,13 +120,12 @@ func (d *handler) received(want ...string) {
 
 // pair is a loopback connection with both ends on one shard.
 type pair struct {
-	s            *Scene
-	listener     env.Listener
-	server       *handler
-	client       *handler
-	accepted     env.Conn
-	dialled      env.Conn
-	serverLimits env.Options
+	s        *Scene
+	listener env.Listener
+	server   *handler
+	client   *handler
+	accepted env.Conn
+	dialled  env.Conn
 }
 
 // connect listens with options and dials once.
@@ -140,7 +139,7 @@ func (s *Scene) connect(options env.Options) *pair {
 
 func (s *Scene) listen(options env.Options) *pair {
 	s.tb.Helper()
-	p := &pair{s: s, server: s.handler(), client: s.handler(), serverLimits: options}
+	p := &pair{s: s, server: s.handler(), client: s.handler()}
 	var err error
 	p.listener, err = s.World.Network.Listen(anyPort, options, p.server)
 	s.Must(err)

@@ -115,11 +115,9 @@ type OffsetSettings struct {
 	RetentionCheckIntervalMs int64
 	// CommitTimeoutMs is the timeout for a coordinator write.
 	CommitTimeoutMs int64
-	// TopicPartitions, TopicReplicationFactor and TopicSegmentBytes apply only when the topic is
-	// created.
-	TopicPartitions        int32
-	TopicReplicationFactor int16
-	TopicSegmentBytes      int
+	// TopicPartitions and TopicSegmentBytes apply only when the topic is created.
+	TopicPartitions   int32
+	TopicSegmentBytes int
 	// TopicCompression is the codec of the coordinator's batches.
 	TopicCompression batch.Codec
 }
@@ -159,7 +157,6 @@ func (l Layers) GroupSettings() GroupSettings {
 			RetentionCheckIntervalMs: long(OffsetsRetentionCheckIntervalMs),
 			CommitTimeoutMs:          long(OffsetsCommitTimeoutMs),
 			TopicPartitions:          int32(long(OffsetsTopicNumPartitions)),
-			TopicReplicationFactor:   int16(long(OffsetsTopicReplicationFactor)),
 			TopicSegmentBytes:        int(long(OffsetsTopicSegmentBytes)),
 			TopicCompression:         codec,
 		},

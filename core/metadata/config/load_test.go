@@ -30,14 +30,13 @@ func TestDefaults(t *testing.T) {
 	want := config.Node{NodeID: 1, LogDir: "odradek-data", FlushDurable: true,
 		LogDirs: []string{"odradek-data"}, LogDirFailureTimeoutMs: 30000, LogDirStallTimeoutMs: 8000,
 		ClockProbationMs: 300000,
-		AutoCreateTopics: true, DeleteTopics: true, NumPartitions: 1, DefaultReplicationFactor: 1,
 		Listeners: []config.Listener{{Name: "PLAINTEXT", Host: "127.0.0.1", Port: 9092,
 			AdvertisedHost: "127.0.0.1", AdvertisedPort: 9092}},
 		SocketRequestMaxBytes: 104857600, QueuedMaxRequestBytes: -1,
 		SocketSendBufferBytes: -1, SocketReceiveBufferBytes: -1,
 		MaxConnections: 1<<31 - 1, MaxConnectionsPerIP: 1<<31 - 1,
 		ConnectionsMaxIdleMs: 600000, FetchMaxBytes: 57671680, FetchSessionCacheSlots: 1000,
-		MaxRequestPartitions: 2000, ProducerIDExpirationMs: 86400000, RetentionCheckIntervalMs: 300000,
+		ProducerIDExpirationMs: 86400000, RetentionCheckIntervalMs: 300000,
 		MetadataSnapshotBytes: 20971520,
 		Transactions: config.TransactionSettings{MaxTimeoutMs: 900_000, IDExpirationMs: 604_800_000,
 			CleanupIntervalMs: 3_600_000, Verification: true, TopicPartitions: 50, TopicMinISR: 2,
@@ -53,9 +52,9 @@ func TestDefaults(t *testing.T) {
 				Assignors: []string{"uniform", "range"}, MigrationPolicy: "bidirectional"},
 			Offsets: config.OffsetSettings{MetadataMaxBytes: 4096, RetentionMs: 7 * 24 * 3600_000,
 				RetentionCheckIntervalMs: 600000, CommitTimeoutMs: 5000, TopicPartitions: 50,
-				TopicReplicationFactor: 1, TopicSegmentBytes: 100 << 20}},
-		Share: config.ShareSettings{MaxSize: 200, MaxSessions: 2000, InitializeRetryIntervalMs: 30_000,
-			DeadLetterTopicPrefix: "dlq.", UpdatesPerSnapshot: 500, WriteTimeoutMs: 5000,
+				TopicSegmentBytes: 100 << 20}},
+		Share: config.ShareSettings{MaxSize: 200, MaxSessions: 2000,
+			UpdatesPerSnapshot: 500, WriteTimeoutMs: 5000,
 			PruneIntervalMs: 300_000, ColdSnapshotIntervalMs: 300_000, TopicPartitions: 50,
 			TopicMinISR: 2, TopicSegmentBytes: 100 << 20},
 		Streams: config.StreamsSettings{Protocol: true, MaxSize: 1<<31 - 1},
@@ -75,12 +74,12 @@ func TestDefaults(t *testing.T) {
 func TestFlagsWinOverEnvironmentOverFile(t *testing.T) {
 	node, warnings := load(t, config.Sources{
 		FileName: "server.properties",
-		File:     "num.partitions=2\nnode.id=2\nbroker.rack=a\nshards=1\nshards=2\n",
-		Environment: []string{"ODRADEK_NUM_PARTITIONS=3", "ODRADEK_NODE_ID=3", "PATH=/bin",
-			"NUM_PARTITIONS=9"},
-		Flags: []config.Entry{{Name: "num.partitions", Value: "4"}},
+		File:     "max.connections=2\nnode.id=2\nbroker.rack=a\nshards=1\nshards=2\n",
+		Environment: []string{"ODRADEK_MAX_CONNECTIONS=3", "ODRADEK_NODE_ID=3", "PATH=/bin",
+			"MAX_CONNECTIONS=9"},
+		Flags: []config.Entry{{Name: "max.connections", Value: "4"}},
 	})
-	if node.NumPartitions != 4 || node.NodeID != 3 || *node.Rack != "a" || node.Shards != 2 {
+	if node.MaxConnections != 4 || node.NodeID != 3 || *node.Rack != "a" || node.Shards != 2 {
 		t.Errorf("%+v", node)
 	}
 	if len(warnings) != 0 {

@@ -54,11 +54,9 @@ const shareTopicPartitionsMax = 10_000 - 8
 // ShareSettings holds the node settings for share groups that a group cannot override.
 type ShareSettings struct {
 	// MaxSize limits the members of a group, and MaxSessions the share sessions of a broker.
-	MaxSize, MaxSessions      int
-	InitializeRetryIntervalMs int64
+	MaxSize, MaxSessions int
 
-	DeadLetterTopicPrefix string
-	DeadLetterAutoCreate  bool
+	DeadLetterAutoCreate bool
 
 	// UpdatesPerSnapshot and the remaining fields configure the share coordinator.
 	UpdatesPerSnapshot     int
@@ -75,19 +73,17 @@ type ShareSettings struct {
 // ShareSettings returns the current node settings for share groups.
 func (l Layers) ShareSettings() ShareSettings {
 	return ShareSettings{
-		MaxSize:                   int(l.brokerNumber(ShareMaxSize)),
-		MaxSessions:               int(l.brokerNumber(ShareMaxSessions)),
-		InitializeRetryIntervalMs: l.brokerNumber(ShareInitializeRetryIntervalMs),
-		DeadLetterTopicPrefix:     l.brokerText(DeadLetterTopicPrefix),
-		DeadLetterAutoCreate:      l.brokerText(DeadLetterAutoCreate) == "true",
-		UpdatesPerSnapshot:        int(l.brokerNumber(ShareUpdatesPerSnapshot)),
-		WriteTimeoutMs:            l.brokerNumber(ShareWriteTimeoutMs),
-		PruneIntervalMs:           l.brokerNumber(SharePruneIntervalMs),
-		ColdSnapshotIntervalMs:    l.brokerNumber(ShareColdSnapshotIntervalMs),
-		TopicCompression:          batch.Codec(l.brokerNumber(ShareTopicCompressionCodec)),
-		TopicPartitions:           int32(l.brokerNumber(ShareTopicPartitions)),
-		TopicMinISR:               int32(l.brokerNumber(ShareTopicMinISR)),
-		TopicSegmentBytes:         max(int(l.brokerNumber(ShareTopicSegmentBytes)), 1<<20),
+		MaxSize:                int(l.brokerNumber(ShareMaxSize)),
+		MaxSessions:            int(l.brokerNumber(ShareMaxSessions)),
+		DeadLetterAutoCreate:   l.brokerText(DeadLetterAutoCreate) == "true",
+		UpdatesPerSnapshot:     int(l.brokerNumber(ShareUpdatesPerSnapshot)),
+		WriteTimeoutMs:         l.brokerNumber(ShareWriteTimeoutMs),
+		PruneIntervalMs:        l.brokerNumber(SharePruneIntervalMs),
+		ColdSnapshotIntervalMs: l.brokerNumber(ShareColdSnapshotIntervalMs),
+		TopicCompression:       batch.Codec(l.brokerNumber(ShareTopicCompressionCodec)),
+		TopicPartitions:        int32(l.brokerNumber(ShareTopicPartitions)),
+		TopicMinISR:            int32(l.brokerNumber(ShareTopicMinISR)),
+		TopicSegmentBytes:      max(int(l.brokerNumber(ShareTopicSegmentBytes)), 1<<20),
 	}
 }
 

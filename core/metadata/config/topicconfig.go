@@ -132,11 +132,6 @@ type Node struct {
 	// FlushDurable is set if writes are acknowledged only after they are on disk.
 	FlushDurable bool
 
-	AutoCreateTopics         bool
-	DeleteTopics             bool
-	NumPartitions            int32
-	DefaultReplicationFactor int16
-
 	SocketRequestMaxBytes int
 	// SocketSendBufferBytes and SocketReceiveBufferBytes are -1 for the kernel's choice.
 	SocketSendBufferBytes, SocketReceiveBufferBytes int
@@ -148,7 +143,6 @@ type Node struct {
 	ConnectionsMaxIdleMs     int64
 	FetchMaxBytes            int
 	FetchSessionCacheSlots   int
-	MaxRequestPartitions     int
 	ProducerIDExpirationMs   int64
 	RetentionCheckIntervalMs int64
 	MetadataSnapshotBytes    int64
@@ -210,10 +204,6 @@ func (l Layers) Node() (Node, error) {
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),
 		FlushDurable:             text(FlushPolicy) == FlushDurable,
-		AutoCreateTopics:         text(AutoCreateTopicsEnable) == "true",
-		DeleteTopics:             text(DeleteTopicEnable) == "true",
-		NumPartitions:            int32(long(NumPartitions)),
-		DefaultReplicationFactor: int16(long(DefaultReplication)),
 		SocketRequestMaxBytes:    int(long(SocketRequestMaxBytes)),
 		SocketSendBufferBytes:    int(long(SocketSendBuffer)),
 		SocketReceiveBufferBytes: int(long(SocketReceiveBuffer)),
@@ -223,7 +213,6 @@ func (l Layers) Node() (Node, error) {
 		ConnectionsMaxIdleMs:     max(long(ConnectionsMaxIdleMs), -1),
 		FetchMaxBytes:            int(long(FetchMaxBytes)),
 		FetchSessionCacheSlots:   int(long(FetchSessionCacheSlots)),
-		MaxRequestPartitions:     int(long(MaxRequestPartitions)),
 		ProducerIDExpirationMs:   long(ProducerIDExpirationMs),
 		RetentionCheckIntervalMs: long(RetentionCheckMs),
 		MetadataSnapshotBytes:    long(MetadataSnapshotBytes),

@@ -33,7 +33,6 @@ type view struct {
 type memberHistory struct {
 	member   MemberID
 	instance InstanceID
-	consumer bool
 	requests []*Request // sorted by call
 	commits  []*Commit  // successful commits, sorted by call
 	// first is the earliest event at which the membership was certainly persisted, or check.Never.
@@ -128,8 +127,7 @@ func (v *view) derive() {
 		}
 		l := v.byMember[a.Member]
 		if l == nil {
-			l = &memberHistory{member: a.Member, instance: a.Instance, consumer: a.Consumer,
-				first: check.Never}
+			l = &memberHistory{member: a.Member, instance: a.Instance, first: check.Never}
 			v.byMember[a.Member] = l
 			v.members = append(v.members, l)
 		}

@@ -41,7 +41,6 @@ type Topic struct {
 
 // Options configures a member.
 type Options struct {
-	World    *env.World
 	Process  int
 	Protocol Protocol
 	// Migrates is set if other members of the group may use the consumer protocol.

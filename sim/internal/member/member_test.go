@@ -129,7 +129,7 @@ func (c *consumer) begin() {
 	if c.migrates && c.steps%2 == 0 {
 		protocol = member.Consumer
 	}
-	c.member = member.New(member.Options{World: c.world, Process: c.process, Protocol: protocol,
+	c.member = member.New(member.Options{Process: c.process, Protocol: protocol,
 		Migrates: c.migrates, Group: "g", Instance: c.instance, Name: c.name,
 		All:     []member.Topic{{Name: c.cluster.topic, ID: c.cluster.id}},
 		Session: sessionTimeout, Rebalance: 600 * time.Millisecond,

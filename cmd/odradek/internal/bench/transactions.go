@@ -23,7 +23,6 @@ const transactionsTopic = "odradek-bench-transactions"
 
 // transactionBench implements `odradek bench transactions`.
 type transactionBench struct {
-	console                   *cli.Console
 	connection                *connection.Connector
 	producers, records, bytes int
 	partitions                int32
@@ -42,7 +41,7 @@ type transactionBench struct {
 // transactionsCommand measures whole transactions. With --light on two cores, one node committed
 // 790 per second from one producer and 11,800 from 64. Apache Kafka 4.3 committed 37 and 300.
 func transactionsCommand(c *cli.Console) *cobra.Command {
-	b := &transactionBench{console: c}
+	b := &transactionBench{}
 	command := &cobra.Command{
 		Use:   "transactions [flags]",
 		Short: "Measure transaction throughput and latency",

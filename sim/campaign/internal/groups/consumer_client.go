@@ -117,7 +117,7 @@ func (c *groupClient) startMember() {
 	if shape.Migrates && choice.OneIn(2) {
 		protocol = member.Consumer
 	}
-	c.member = member.New(member.Options{World: c.World, Process: c.Process,
+	c.member = member.New(member.Options{Process: c.Process,
 		Protocol: protocol, Migrates: shape.Migrates, Regex: shape.Regex,
 		Group: shape.ID, Instance: c.instance, Name: c.Name + c.shared.groupRecord.Letter,
 		All: c.shared.groupTopics(c.group), Session: shape.Session, Rebalance: shape.Rebalance,

@@ -39,7 +39,7 @@ func (w *watcher) next() chance.Stream {
 
 // observer returns a client that queries a group without joining it.
 func (w *watcher) observer(g *consumerGroup) *member.Member {
-	return member.New(member.Options{World: w.World, Process: w.Process, Protocol: g.shape.Protocol,
+	return member.New(member.Options{Process: w.Process, Protocol: g.shape.Protocol,
 		Group: g.shape.ID, All: w.shared.groupTopics(g), Record: w.shared.groupRecord,
 		Client: w.Client, Complain: w.Fail, Trace: w.World.Trace})
 }
