@@ -21,17 +21,17 @@ const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthori
 // aclDefinitions returns the authorization settings.
 func aclDefinitions() []Definition {
 	return []Definition{
-		{Name: AllowIfNoACL, Type: Boolean, Default: "false", Importance: Medium,
+		{Name: AllowIfNoACL, Type: Boolean, Default: "false",
 			Doc: "Whether a resource without any ACL is open to all principals. This includes the cluster" +
 				" resource: until it has an ACL, any principal can change ACLs."},
-		{Name: AuthorizerClass, Type: String, Importance: High,
+		{Name: AuthorizerClass, Type: String,
 			Doc: StandardAuthorizer + " enables ACL authorization of every request. If empty, any client" +
 				" that can connect has full access."},
-		{Name: AuthorizerLogChanges, Type: Boolean, Default: "false", Importance: Low,
+		{Name: AuthorizerLogChanges, Type: Boolean, Default: "false",
 			Doc: "Whether the audit log records allowed create, delete and alter operations in" +
 				" addition to denials. Apache Kafka has no such setting. It also records each ACL that" +
 				" is created or deleted, and at most 1,000 changes per shard in 10 seconds."},
-		{Name: SuperUsers, Type: String, Importance: High,
+		{Name: SuperUsers, Type: String,
 			Doc: "Semicolon-separated principals that bypass ACLs, such as User:admin;User:broker. The" +
 				" list must include the principals that nodes use to connect to each other." +
 				" An ACL cannot replace that, because nodes elect a controller before they read ACLs."},

@@ -10,7 +10,7 @@ import (
 const MaxConnectionsOverrides = "max.connections.per.ip.overrides"
 
 func connectionDefinitions() []Definition {
-	return []Definition{{Name: MaxConnectionsOverrides, Type: String, Importance: Medium,
+	return []Definition{{Name: MaxConnectionsOverrides, Type: String,
 		Update: ClusterWide,
 		Doc: "Per-address overrides of " + MaxConnectionsPerIP +
 			", as a comma-separated list of ADDRESS:COUNT. ADDRESS is an IP address or localhost."}}

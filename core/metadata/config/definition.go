@@ -40,16 +40,6 @@ const (
 	ClusterWide
 )
 
-// Importance is Kafka's rating of how likely a user is to need a setting.
-type Importance int8
-
-// The importance levels. The reference pages list High first.
-const (
-	High Importance = iota
-	Medium
-	Low
-)
-
 // Definition describes one setting.
 type Definition struct {
 	Name string
@@ -59,10 +49,9 @@ type Definition struct {
 	Default string
 	Unset   bool
 	// check constrains the value beyond its type.
-	check      check
-	Importance Importance
-	Update     Update
-	Scope      Scope
+	check  check
+	Update Update
+	Scope  Scope
 	// FixedHere explains why a setting that is dynamic in Kafka is ReadOnly in Odradek, and what to do
 	// instead. It is empty for other settings.
 	FixedHere string

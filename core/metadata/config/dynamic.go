@@ -18,28 +18,25 @@ const (
 //
 //tidy:allow package-variable a read-only table
 var dynamicDefinitions = [...]Definition{
-	{Name: healingconfig.Pause, Type: Long, Default: "0", Importance: Medium, Update: ClusterWide,
+	{Name: healingconfig.Pause, Type: Long, Default: "0", Update: ClusterWide,
 		check: within(limits{0, pauseMsMax}),
 		Doc: "The remaining time in milliseconds of a maintenance pause, in which the controller starts" +
 			" no moves. The controller counts it down and then deletes it."},
-	{Name: FollowerThrottledRate, Type: Long, Default: longMax, Importance: Medium,
-		Update: ClusterWide, check: least(0),
+	{Name: FollowerThrottledRate, Type: Long, Default: longMax, Update: ClusterWide, check: least(0),
 		Doc: "The maximum rate in bytes per second at which a broker fetches the replicas listed in" +
 			" follower.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
 			" not throttled."},
-	{Name: LeaderThrottledRate, Type: Long, Default: longMax, Importance: Medium,
-		Update: ClusterWide, check: least(0),
+	{Name: LeaderThrottledRate, Type: Long, Default: longMax, Update: ClusterWide, check: least(0),
 		Doc: "The maximum rate in bytes per second at which a broker sends data to the replicas listed" +
 			" in leader.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
 			" not throttled."},
-	{Name: RemoteStorageEndedTopics, Type: String, Unset: true, Importance: Low, Update: ClusterWide,
+	{Name: RemoteStorageEndedTopics, Type: String, Unset: true, Update: ClusterWide,
 		Doc: "The IDs of the tiered topics that were deleted or disabled, which the controller records" +
 			" until it has marked them in the store. Do not set it."},
-	{Name: RemoteStorageInUse, Type: String, Unset: true, Importance: Low, Update: ClusterWide,
+	{Name: RemoteStorageInUse, Type: String, Unset: true, Update: ClusterWide,
 		Doc: "The URL of the store that has the tiered topics, which the controller records. While it" +
 			" is set, the cluster writes nothing to a new store. Delete it to start over in one."},
-	{Name: AlterLogDirsRate, Type: Long, Default: longMax, Importance: Medium,
-		Update: ClusterWide, check: least(0),
+	{Name: AlterLogDirsRate, Type: Long, Default: longMax, Update: ClusterWide, check: least(0),
 		Doc: "The maximum rate in bytes per second at which a broker moves replicas between its log" +
 			" directories."},
 }

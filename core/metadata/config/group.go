@@ -15,19 +15,16 @@ var groupDefinitions = byName(consumerGroupDefinitions[:], shareGroupDefinitions
 
 //tidy:allow package-variable a read-only table
 var consumerGroupDefinitions = [...]Definition{
-	{Name: GroupAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
-		check:    least(0),
+	{Name: GroupAssignmentIntervalMs, Type: Int, Default: "1000", check: least(0),
 		Synonyms: synonymOf(ConsumerAssignmentIntervalMs),
 		Doc: "The minimum interval in milliseconds between target assignments of the group, so" +
 			" that members joining together cause one rebalance. 0 computes an assignment after every" +
 			" change."},
-	{Name: GroupHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
-		check:    least(1),
+	{Name: GroupHeartbeatIntervalMs, Type: Int, Default: "5000", check: least(1),
 		Synonyms: synonymOf(ConsumerHeartbeatIntervalMs),
 		Doc: "The heartbeat interval in milliseconds for members of the group. It must be less" +
 			" than consumer.session.timeout.ms."},
-	{Name: GroupSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
-		check:    least(1),
+	{Name: GroupSessionTimeoutMs, Type: Int, Default: "45000", check: least(1),
 		Synonyms: synonymOf(ConsumerSessionTimeoutMs),
 		Doc: "The session timeout in milliseconds. A member that sends no heartbeat for this long" +
 			" is removed from the group."},

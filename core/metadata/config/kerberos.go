@@ -37,7 +37,7 @@ type Kerberos struct {
 func kerberosDefinitions() []Definition {
 	const restart = "Kerberos is configured at startup"
 	return []Definition{
-		{Name: KerberosRules, Type: List, Default: "DEFAULT", Importance: Medium, Scope: PerListener,
+		{Name: KerberosRules, Type: List, Default: "DEFAULT", Scope: PerListener,
 			FixedHere: restart,
 			Doc: "The rules that map a Kerberos principal to a user name. The first matching rule" +
 				" applies, and a principal that matches none is rejected. DEFAULT maps NAME@REALM and" +
@@ -46,7 +46,7 @@ func kerberosDefinitions() []Definition {
 				" $2 are the components. Everything after FORMAT is optional: g replaces all matches," +
 				" and L or U changes the case. Patterns use RE2 syntax, and a rule cannot contain a" +
 				" comma."},
-		{Name: KerberosServiceName, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
+		{Name: KerberosServiceName, Type: String, Unset: true, Scope: PerMechanism,
 			FixedHere: restart,
 			Doc: "The first component of the brokers' Kerberos principals, such as kafka. The" +
 				" serviceName option of the Krb5LoginModule can set it instead. A broker's module needs" +

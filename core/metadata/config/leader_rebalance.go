@@ -8,11 +8,10 @@ const (
 
 func leaderRebalanceDefinitions() []Definition {
 	return []Definition{
-		{Name: AutoLeaderRebalance, Type: Boolean, Default: "true", Importance: High,
+		{Name: AutoLeaderRebalance, Type: Boolean, Default: "true",
 			Doc: "Whether the active controller returns leadership to each partition's preferred" +
 				" leader. Set it on every controller."},
-		{Name: LeaderImbalanceCheckSeconds, Type: Long, Default: "10", Importance: High,
-			check: least(1),
+		{Name: LeaderImbalanceCheckSeconds, Type: Long, Default: "10", check: least(1),
 			Doc: "The interval in seconds between preferred leader checks; see " + AutoLeaderRebalance +
 				". Kafka's default is 300."},
 	}

@@ -26,25 +26,25 @@ const logDirsMax = 128
 
 func logDirDefinitions() []Definition {
 	return []Definition{
-		{Name: AutoInitLogDirs, Type: Boolean, Default: "true", Importance: High,
+		{Name: AutoInitLogDirs, Type: Boolean, Default: "true",
 			Doc: "Whether the node initializes a missing or empty log directory. Set it to false, so" +
 				" that an unmounted disk is not mistaken for a new one, and prepare new directories with" +
 				" `odradek init DIR`."},
-		{Name: CordonedLogDirs, Type: List, Importance: Medium, Update: ClusterWide,
+		{Name: CordonedLogDirs, Type: List, Update: ClusterWide,
 			Doc: "The entries of log.dirs that receive no new replicas, or * for all of them. A broker" +
 				" whose directories are all cordoned gets no new partitions. It has no cluster-wide" +
 				" default. Spell the entries as in log.dirs. A cordon belongs to the path, so it does" +
 				" not follow a disk to another mount point. In a cluster, a dynamic value needs" +
 				" metadata.version 4.3. A move to a cordoned directory fails, even one that cancels a" +
 				" move away from it."},
-		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
+		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},
-		{Name: LogDirStallTimeoutMs, Type: Int, Default: "8000", Importance: Medium, check: least(100),
+		{Name: LogDirStallTimeoutMs, Type: Int, Default: "8000", check: least(100),
 			Doc: "How long in milliseconds a directory may complete no I/O before it counts as" +
 				" stalled. Other nodes then take over its roles until it recovers. A stall also fails" +
 				" /readyz."},
-		{Name: MetadataLogDir, Type: String, Unset: true, Importance: High,
+		{Name: MetadataLogDir, Type: String, Unset: true,
 			Doc: "The directory of the metadata log. Defaults to the first of log.dirs. The node stops" +
 				" if this directory fails. If you reorder log.dirs, set it to the directory that has" +
 				" __cluster_metadata-0."},

@@ -10,12 +10,11 @@ const (
 
 func loggerDefinitions() []Definition {
 	return []Definition{
-		{Name: LoggerFormat, Type: String, Default: "text", Importance: Low,
-			check: either("text", "json"),
+		{Name: LoggerFormat, Type: String, Default: "text", check: either("text", "json"),
 			Doc: "The format of the log on stderr: \"text\", or \"json\" for one object per line. Each" +
 				" object has time, level, msg and the event's fields. Configuration errors and crash" +
 				" dumps are always plain text."},
-		{Name: LoggerLevel, Type: String, Default: "INFO", Importance: Low,
+		{Name: LoggerLevel, Type: String, Default: "INFO",
 			check: either("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"),
 			Doc: "The minimum log level: DEBUG, INFO, WARN or ERROR. Log4j's TRACE and FATAL, and" +
 				" KAFKA_LOG4J_ROOT_LOGLEVEL, are also accepted. Startup, shutdown and audit" +

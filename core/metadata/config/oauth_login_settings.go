@@ -75,7 +75,7 @@ func oauthLoginDefinitions() []Definition {
 				" if the token does not outlast this time plus " + loginRefreshPeriod + "."},
 	}...)
 	for i := range all {
-		all[i].Unset, all[i].Importance, all[i].Scope = all[i].Default == "", Low, PerMechanism
+		all[i].Unset, all[i].Scope = all[i].Default == "", PerMechanism
 	}
 	return all
 }

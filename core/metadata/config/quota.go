@@ -11,18 +11,18 @@ const (
 
 func quotaDefinitions() []Definition {
 	return []Definition{
-		{Name: QuotaWindowNum, Type: Int, Default: "11", Importance: Low, check: least(1),
+		{Name: QuotaWindowNum, Type: Int, Default: "11", check: least(1),
 			Doc: "The number of quota windows. A client can burst by the unused quota of this many" +
 				" windows minus one, and of at least one window."},
-		{Name: QuotaWindowSeconds, Type: Int, Default: "1", Importance: Low, check: least(1),
+		{Name: QuotaWindowSeconds, Type: Int, Default: "1", check: least(1),
 			Doc: "The duration in seconds of each window; see " + QuotaWindowNum + "."},
-		{Name: ControllerQuotaWindowNum, Type: Int, Default: "11", Importance: Low, check: least(1),
+		{Name: ControllerQuotaWindowNum, Type: Int, Default: "11", check: least(1),
 			Doc: "The number of windows of unused controller_mutation_rate quota that a client can use in" +
 				" a burst."},
-		{Name: ControllerQuotaWindowSeconds, Type: Int, Default: "1", Importance: Low,
+		{Name: ControllerQuotaWindowSeconds, Type: Int, Default: "1",
 			check: least(1), Doc: "The duration in seconds of each window; see " +
 				ControllerQuotaWindowNum + "."},
-		{Name: MaxConnectionCreationRate, Type: Int, Default: "2147483647", Importance: Medium,
+		{Name: MaxConnectionCreationRate, Type: Int, Default: "2147483647",
 			Update: ClusterWide, Scope: PerListener, check: least(0),
 			Doc: "The maximum number of new connections per second. Connections over the limit are" +
 				" delayed. A per-listener limit applies in addition. The node-wide limit exempts the" +

@@ -13,7 +13,7 @@ import (
 const Providers = "config.providers"
 
 func providerDefinitions() []Definition {
-	return []Definition{{Name: Providers, Type: List, Importance: Low,
+	return []Definition{{Name: Providers, Type: List,
 		Doc: "The names of config providers, which resolve ${NAME:path:key} in other settings at" +
 			" startup. config.providers.NAME.class is Kafka's FileConfigProvider," +
 			" DirectoryConfigProvider or EnvVarConfigProvider. Their references are ${NAME:FILE:KEY}," +

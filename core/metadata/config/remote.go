@@ -72,68 +72,62 @@ type TopicRemote struct {
 
 func remoteDefinitions() []Definition {
 	return []Definition{
-		{Name: RemoteSystemEnable, Type: Boolean, Unset: true, Importance: Medium,
+		{Name: RemoteSystemEnable, Type: Boolean, Unset: true,
 			Doc: "Whether the node supports tiered storage. Defaults to true if " + RemoteStorageURL +
 				" is set. Kafka's default is false."},
-		{Name: RemoteStorageURL, Type: String, Unset: true, Importance: High,
+		{Name: RemoteStorageURL, Type: String, Unset: true,
 			Doc: "The object store for tiered storage: s3://bucket/prefix, or file:///path outside the" +
 				" log directories. All nodes of a cluster must use the same store. If it is unset, a" +
 				" standalone node uses the path of its first log directory plus \"-remote\", but only in" +
 				" a rehearsal, or if that directory is not empty."},
-		{Name: RemoteEncryptionKey, Type: Password, Unset: true, Importance: Medium,
+		{Name: RemoteEncryptionKey, Type: Password, Unset: true,
 			Doc: "The passphrase that encrypts SCRAM credentials and sensitive settings in the metadata" +
 				" backup in remote storage. Without it, the backup omits them. Set the same value on all" +
 				" controllers. Records are not encrypted."},
-		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
+		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", check: least(1),
 			Doc: "The interval in milliseconds between checks for segments to upload or expire. State" +
 				" topics are backed up at this interval. It is shortened to a third of" +
 				" remote.storage.loss.window.ms if that is less, but not below 100."},
-		{Name: remoteLossWindowMs, Type: Long, Default: "300000", Importance: Medium,
-			Update: ClusterWide, check: least(-1),
+		{Name: remoteLossWindowMs, Type: Long, Default: "300000", Update: ClusterWide, check: least(-1),
 			Doc: "The longest time in milliseconds that a record of a tiered topic stays only on the" +
 				" brokers' disks, unless an open transaction or remote.copy.lag.ms delays it. With -1," +
 				" only closed segments are uploaded, as in Kafka. The time counts from the record's" +
 				" arrival, whatever its timestamp is. A shorter segment.ms uploads a topic sooner. Idle" +
 				" partitions cause no requests."},
-		{Name: remoteStateBackupEnable, Type: Boolean, Default: "true", Importance: Medium,
-			Update: ClusterWide,
+		{Name: remoteStateBackupEnable, Type: Boolean, Default: "true", Update: ClusterWide,
 			Doc: "Whether the state of groups, queues, schema registries, connectors and stream" +
 				" applications is backed up to remote storage. Committed offsets are always backed up" +
 				" while a topic is tiered. If false, existing backups are purged like a deleted topic. A" +
 				" standalone node's default store is used for backups only while a topic is tiered."},
-		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
+		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax,
 			Update: ClusterWide, check: least(1),
 			Doc: "The maximum rate in bytes per second at which a node uploads segments. It holds on" +
 				" average, because transfers of up to one segment are admitted whole."},
-		{Name: remoteFetchBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
+		{Name: remoteFetchBytesPerSecond, Type: Long, Default: longMax,
 			Update: ClusterWide, check: least(1),
 			Doc: "The maximum rate in bytes per second at which a node reads from remote storage. It" +
 				" holds on average, because transfers of up to one segment are admitted whole."},
-		{Name: remoteFetchWaitMs, Type: Int, Default: "500", Importance: Medium,
-			Update: ClusterWide, check: least(1),
+		{Name: remoteFetchWaitMs, Type: Int, Default: "500", Update: ClusterWide, check: least(1),
 			Doc: "The time in milliseconds that a fetch without other records waits for a download, if" +
 				" its own maximum wait is shorter. The download continues, so a later fetch finds the" +
 				" records in the cache."},
-		{Name: remoteListOffsetsTimeoutMs, Type: Long, Default: "30000", Importance: Medium,
+		{Name: remoteListOffsetsTimeoutMs, Type: Long, Default: "30000",
 			Update: ClusterWide, check: least(1),
 			Doc: "The maximum time in milliseconds that a ListOffsets request waits for remote storage," +
 				" unless the request has its own timeout."},
-		{Name: followerStartsAtLastTiered, Type: Boolean, Default: "true", Importance: Medium,
-			Update: ClusterWide,
+		{Name: followerStartsAtLastTiered, Type: Boolean, Default: "true", Update: ClusterWide,
 			Doc: "Whether an empty follower copies only the records that are not uploaded yet, instead" +
 				" of the leader's whole local log. Kafka's default is false."},
-		{Name: remoteCacheBytes, Type: Long, Default: "1073741824", Importance: Medium,
-			Update: ClusterWide, check: least(0),
+		{Name: remoteCacheBytes, Type: Long, Default: "1073741824", Update: ClusterWide, check: least(0),
 			Doc: "The disk space in bytes for a node's cache of downloaded segments, divided evenly" +
 				" among the shards. The cache consists of unlinked files in the log directories, so df" +
 				" counts it and du does not."},
-		{Name: remoteDeletedRetentionMs, Type: Long, Default: "86400000", Importance: Medium,
+		{Name: remoteDeletedRetentionMs, Type: Long, Default: "86400000",
 			Update: ClusterWide, check: least(0),
 			Doc: "The time in milliseconds for which remote records are kept after their topic is" +
 				" deleted or its tiering is disabled. They can be restored until then. Time without an" +
 				" active controller does not count."},
-		{Name: remoteRecoveryRequired, Type: Boolean, Default: "true", Importance: Low,
-			Update: ClusterWide,
+		{Name: remoteRecoveryRequired, Type: Boolean, Default: "true", Update: ClusterWide,
 			Doc: "Whether the leader of a tiered partition must read remote storage after an unclean" +
 				" election before it serves. If false, it can serve during an outage of the store, but" +
 				" may reuse offsets that are already uploaded. A log that is empty or being restored" +

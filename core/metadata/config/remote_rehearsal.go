@@ -10,7 +10,7 @@ const RemoteRehearsalURL = "remote.storage.rehearsal.url"
 
 func rehearsalDefinitions() []Definition {
 	return []Definition{
-		{Name: RemoteRehearsalURL, Type: String, Unset: true, Importance: Low,
+		{Name: RemoteRehearsalURL, Type: String, Unset: true,
 			Doc: "The object store of another cluster, whose restore this new cluster rehearses. That" +
 				" store is only read, and all changes to it are kept in " + RemoteStorageURL + "." +
 				" Give all nodes the same two URLs. If both are on S3, they share the endpoint and the" +

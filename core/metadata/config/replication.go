@@ -9,14 +9,13 @@ const (
 
 func replicationDefinitions() []Definition {
 	return []Definition{
-		{Name: ControlledShutdown, Type: Boolean, Default: "true", Importance: Medium,
+		{Name: ControlledShutdown, Type: Boolean, Default: "true",
 			Doc: "Whether a broker transfers partition leadership to other brokers before it shuts down."},
-		{Name: ReplicaFetchMinBytes, Type: Int, Default: "1", Importance: High, check: least(0),
+		{Name: ReplicaFetchMinBytes, Type: Int, Default: "1", check: least(0),
 			Doc: "The minimum bytes that a follower's fetch waits for, up to " + ReplicaFetchWaitMs +
 				". Larger values mean fewer requests and slower acks=all. Unless it is set, a distant" +
 				" follower lets the leader collect records for up to 25 ms after a large response."},
-		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", Importance: Medium,
-			check: least(0),
+		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", check: least(0),
 			Doc: "The maximum bytes that a follower requests in one fetch, across all partitions. A" +
 				" larger first batch is still returned. The value is capped at 128 MiB. Unless it is set," +
 				" the limit adapts to the link and the memory limit, up to 32 MiB."},

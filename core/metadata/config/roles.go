@@ -24,7 +24,7 @@ type Roles struct {
 
 func roleDefinitions() []Definition {
 	return []Definition{{Name: ProcessRoles, Type: List, Default: RoleBroker + "," + RoleController,
-		Importance: High, check: someOf(RoleBroker, RoleController),
+		check: someOf(RoleBroker, RoleController),
 		Doc: "The node's roles. A broker hosts partitions and serves clients; a controller can vote" +
 			" in the metadata quorum. A node with only one role must be part of a cluster. A" +
 			" broker-only node that uses --join with a static quorum discovers the voters at every" +

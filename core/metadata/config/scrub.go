@@ -17,13 +17,11 @@ type Scrub struct {
 
 func scrubDefinitions() []Definition {
 	return []Definition{
-		{Name: ScrubBytesPerSecond, Type: Long, Default: "8388608", Importance: Medium,
-			Update: ClusterWide, check: least(0),
+		{Name: ScrubBytesPerSecond, Type: Long, Default: "8388608", Update: ClusterWide, check: least(0),
 			Doc: "The rate in bytes per second at which a node reads its logs in the background to" +
 				" detect corruption. 0 disables the scrub. On a standalone node, 0 also disables the" +
 				" verification of reads."},
-		{Name: ScrubIntervalMs, Type: Long, Default: "86400000", Importance: Low,
-			Update: ClusterWide, check: least(100),
+		{Name: ScrubIntervalMs, Type: Long, Default: "86400000", Update: ClusterWide, check: least(100),
 			Doc: "The minimum interval in milliseconds between the starts of two scrub passes. Lower" +
 				" it temporarily to start a pass at once."},
 	}

@@ -15,10 +15,10 @@ const FromSubscription Source = 7
 
 func telemetryDefinitions() []Definition {
 	return []Definition{
-		{Name: TelemetryEnable, Type: Boolean, Default: "false", Importance: Low,
+		{Name: TelemetryEnable, Type: Boolean, Default: "false",
 			Doc: "Whether clients may push their own metrics, which are then served at " +
 				MetricsListener + ". Set it on all nodes. Kafka has metric.reporters instead."},
-		{Name: TelemetryMaxBytes, Type: Int, Default: "1048576", Importance: Low, check: least(1),
+		{Name: TelemetryMaxBytes, Type: Int, Default: "1048576", check: least(1),
 			Doc: "The maximum size in bytes of one client metrics push, both before and after" +
 				" decompression."},
 	}

@@ -71,7 +71,7 @@ func keystoreDefinitions() []Definition {
 		{Name: "ssl.truststore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
 	}
 	for i := range all {
-		all[i].Unset, all[i].Importance, all[i].Update = all[i].Default == "", Medium, ClusterWide
+		all[i].Unset, all[i].Update = all[i].Default == "", ClusterWide
 	}
 	return all
 }
@@ -79,41 +79,41 @@ func keystoreDefinitions() []Definition {
 func handshakeDefinitions() []Definition {
 	const java = "Has no effect: it selects a Java security implementation."
 	return []Definition{
-		{Name: SSLClientAuth, Type: String, Default: "none", Importance: Medium, Update: ClusterWide,
+		{Name: SSLClientAuth, Type: String, Default: "none", Update: ClusterWide,
 			check: eitherAnyCase("required", "requested", "none"),
 			Doc: "Whether a client certificate (mutual TLS) is \"required\", optional (\"requested\")" +
 				" or not requested (\"none\"). On a SASL_SSL listener it applies only when set with the" +
 				" listener's prefix." +
 				" On an SSL listener, a client without a certificate is User:ANONYMOUS."},
-		{Name: SSLEnabledProtocols, Type: List, Default: "TLSv1.2,TLSv1.3", Importance: Medium,
+		{Name: SSLEnabledProtocols, Type: List, Default: "TLSv1.2,TLSv1.3",
 			Update: ClusterWide, check: listOf("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"),
 			Idle: []string{"TLSv1", "TLSv1.1"},
 			Doc:  "The enabled TLS versions. Versions before TLSv1.2 are never used."},
-		{Name: SSLCipherSuites, Type: List, Importance: Medium, Update: ClusterWide,
+		{Name: SSLCipherSuites, Type: List, Update: ClusterWide,
 			Doc: "The enabled cipher suites, by IANA name. If empty, all secure suites are enabled." +
 				" Listing any of the three TLSv1.3 suites enables all three."},
-		{Name: SSLEndpointIdentification, Type: String, Default: "https", Importance: Low,
+		{Name: SSLEndpointIdentification, Type: String, Default: "https",
 			Update: ClusterWide, check: eitherAnyCase("https", ""),
 			Doc: "Controls host name verification between nodes. With https, a node's certificate must" +
 				" match the host name used to connect to it. An empty value disables the check." +
 				" As in Java, the common name counts only if the certificate has no DNS subject" +
 				" alternative name (SAN), and an IP address must be a SAN."},
-		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT", Importance: Low,
+		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT",
 			Doc: "Comma-separated rules that map a client certificate's subject to a user name on an" +
 				" SSL listener. A rule is RULE:pattern/replacement/ with an optional L (lower case) or U" +
 				" (upper case), or DEFAULT for the whole subject. A client that matches no rule is" +
 				" disconnected. Patterns use RE2 syntax, which has no lookaround."},
-		{Name: SSLAllowDNChanges, Type: Boolean, Default: "false", Importance: Low,
+		{Name: SSLAllowDNChanges, Type: Boolean, Default: "false",
 			Doc: "Whether a certificate reload may change the subject's distinguished name."},
-		{Name: SSLAllowSANChanges, Type: Boolean, Default: "false", Importance: Low,
+		{Name: SSLAllowSANChanges, Type: Boolean, Default: "false",
 			Doc: "Whether a certificate reload may remove subject alternative names."},
-		{Name: "ssl.protocol", Type: String, Default: "TLSv1.3", Importance: Low, Inert: true,
+		{Name: "ssl.protocol", Type: String, Default: "TLSv1.3", Inert: true,
 			Doc: "Has no effect: " + SSLEnabledProtocols + " selects the TLS versions."},
-		{Name: "ssl.keymanager.algorithm", Type: String, Default: "SunX509", Importance: Low,
+		{Name: "ssl.keymanager.algorithm", Type: String, Default: "SunX509",
 			Inert: true, Doc: java},
-		{Name: "ssl.trustmanager.algorithm", Type: String, Default: "PKIX", Importance: Low,
+		{Name: "ssl.trustmanager.algorithm", Type: String, Default: "PKIX",
 			Inert: true, Doc: java},
-		{Name: "ssl.secure.random.implementation", Type: String, Unset: true, Importance: Low,
+		{Name: "ssl.secure.random.implementation", Type: String, Unset: true,
 			Inert: true, Doc: java},
 	}
 }
