@@ -24,15 +24,23 @@ lint-workflows:
 	PATH="$$PATH:$(CURDIR)/bin/_actionlint/bin" actionlint .github/workflows/*.yml \
 		examples/ci/github-actions.yml
 
-# Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
-# in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
+# Fails if a package that the root doc.go of RELEASED lists has changed incompatibly since then.
+# apidiff itself exits with 0 whatever it finds. It compares a type of another package only by its
+# name and import path, even behind an alias, so a public package should declare its own types.
+# IGNORE_MOVES drops a change that is only the new path of an internal package.
+IGNORE_MOVES := sed -E '/internal\//{ s|odradek/[a-z0-9/]*internal/([a-z0-9]+/)*||g; \
+	/: changed from (.*) to \1$$/d; }'
 api:
 	@$(GO) build -modfile=dev/tools.mod -o bin/apidiff golang.org/x/exp/cmd/apidiff
-	@$(WITH_RELEASE) cd "$$tree"; \
-		GOFLAGS="$$GOFLAGS -trimpath" "$(CURDIR)/bin/apidiff" -m -w "$(CURDIR)/bin/released.api" odradek
-	@bin/apidiff -m -incompatible bin/released.api odradek > bin/api-changes.txt
-	@grep -vxFf docs/api-exceptions.txt bin/api-changes.txt; test $$? = 1 || \
-		{ echo "the Go API is incompatible with $(RELEASED)"; exit 1; }
+	@$(WITH_RELEASE) export GOFLAGS="$$GOFLAGS -trimpath"; broken=; \
+		packages=$$(grep -oE '\[odradek/[^]]+\]' "$$tree/doc.go"); \
+		for package in $$(echo "$$packages" | tr -d '[]'); do \
+			(cd "$$tree"; "$(CURDIR)/bin/apidiff" -w released.api $$package); \
+			changes=$$(bin/apidiff -incompatible "$$tree/released.api" $$package); \
+			changes=$$(printf '%s\n' "$$changes" | $(IGNORE_MOVES)); \
+			test -z "$$changes" || { printf '%s:\n%s\n' $$package "$$changes"; broken=1; }; \
+		done; \
+		test -z "$$broken" || { echo "the Go API is incompatible with $(RELEASED)"; exit 1; }
 	@echo "the Go API is compatible with $(RELEASED)"
 
 # Reports the sizes of the stripped binaries, and of the archives that the compiler writes for our
