@@ -10,7 +10,6 @@ import (
 	"odradek/controller/lineage"
 	"odradek/controller/snapshot"
 	"odradek/core/metadata/record"
-	"odradek/core/protocol/wiretag"
 	"odradek/core/shard"
 	"odradek/replica/replication"
 )
@@ -31,9 +30,6 @@ const (
 	VotersChange = kraft.VotersChangeEvent
 )
 
-// NodeIDTag is the tagged field of DescribeQuorum with which a joining node reserves a node ID.
-const NodeIDTag = wiretag.NodeID
-
 // OriginProperty is the key in meta.properties that records how the node entered its cluster.
 const OriginProperty = membership.OriginProperty
 
@@ -50,13 +46,6 @@ var (
 	// ErrMetadataLog means that the metadata log is missing or corrupt.
 	ErrMetadataLog = snapshot.ErrMetadataLog
 )
-
-// AuthenticationCounts counts the SASL authentications of a shard.
-type AuthenticationCounts struct {
-	Succeeded, Failed, Renewed int64
-	// Expired counts connections closed because their session or credential expired.
-	Expired int64
-}
 
 // Features returns the feature ranges with which a node registers in a cluster.
 func Features() []record.Feature { return kraft.Features() } //sim:unreached for migrate check

@@ -13,17 +13,6 @@ import (
 	"odradek/core/task"
 )
 
-// RepairTransactionIndex checks every .txnindex file, and rebuilds those that are corrupt from the
-// log. Appends continue meanwhile. AbortedTransactions does the same for the files that it needs.
-func (l *Log) RepairTransactionIndex(t *task.Task) error {
-	for _, s := range slices.Clone(l.chain.Segments) {
-		if err := l.verifyTransactionIndex(t, s); err != nil && !errors.Is(err, ErrInterrupted) {
-			return err
-		}
-	}
-	return l.Failed()
-}
-
 // verifyTransactionIndex reads a segment's whole .txnindex, and rebuilds it if necessary.
 func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if !l.isValid(l.cursorAt(s)) {
@@ -47,7 +36,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if x.IsVerified() {
 		return nil
 	}
-	var appended []producer.AbortedTransaction
+	var appended []AbortedTransaction
 	x.Appended = &appended
 	defer func() { x.Appended = nil }()
 	end, sum := s.Next, x.Sum()
@@ -89,7 +78,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 // traceAborted returns the transactions that a segment's markers have aborted, in their order.
 func (l *Log) traceAborted(
 	t *task.Task, s *segment.Segment, useSnapshots bool,
-) (found []producer.AbortedTransaction, err error) {
+) (found []AbortedTransaction, err error) {
 	// Accept any intact snapshot. An old one may list a transaction as open although compaction has
 	// since removed the transaction's marker. That is harmless: such a transaction has no records
 	// left, so no aborted record is missed.

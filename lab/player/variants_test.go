@@ -131,7 +131,7 @@ func TestAFaultyRuleStopsTheRun(t *testing.T) {
 	} {
 		file := withRules(failover, "", func(p *protocols.Protocol) { p.Rules = rules })
 		result, err := player.Play(t.Context(), file, player.Options{})
-		if result.Outcome != player.Invalid || player.IsBug(err) ||
+		if result.Outcome != player.Invalid || isBug(err) ||
 			!regexp.MustCompile("variant own: "+want).MatchString(err.Error()) {
 			t.Errorf("%s: %v\nwant %s", result.Outcome, err, want)
 		}
