@@ -47,7 +47,7 @@ func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-Generatio
 // run probes the peer. The error wraps lineage.ErrMetadataHistory if the histories differ.
 func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 	want := p.own.Last
-	if err := p.fetch(t, epoch, want, false); err != nil {
+	if err := p.fetch(t, epoch, want); err != nil {
 		return err
 	}
 	leads := func() bool { return p.response.Leader == p.id }
@@ -63,10 +63,7 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 		want = p.q.firstBatch(t, want)
 	}
 	if leaderEpoch := p.response.Epoch; deposed || leaderEpoch != epoch {
-		// Send this node's ID to an Odradek leader that reports no lineage. Such a leader would otherwise
-		// list the anonymous fetcher as an observer.
-		named := !p.reported && p.to.Software() != peer.Kafka
-		if err := p.fetch(t, leaderEpoch, want, named); err != nil {
+		if err := p.fetch(t, leaderEpoch, want); err != nil {
 			return err
 		}
 	}
@@ -86,15 +83,10 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 	return nil
 }
 
-// fetch requests the batch that ends at want.LastOffset. If named is set, the request includes this
-// node's ID.
-func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenance,
-	named bool) error {
+// fetch requests the batch that ends at want.LastOffset.
+func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenance) error {
 	fetch := &raft.Fetch{Epoch: epoch, From: raft.NoVoter(), HighWatermark: kafka.NoOffset,
 		Last: raft.Position{Epoch: max(min(want.LeaderEpoch, epoch), 0), End: max(want.LastOffset, 0)}}
-	if named {
-		fetch.From = p.q.Self
-	}
 	request := p.q.fetchMessage(fetch).(*kmsg.FetchRequest)
 	request.MaxBytes, request.Topics[0].Partitions[0].PartitionMaxBytes = 1, 1
 	p.q.expireProbe(p.id, p.to)
