@@ -10,9 +10,8 @@ import (
 // EarlierNode is a node whose latest registration is from Odradek 0.6 or earlier. The node may have
 // been upgraded since.
 type EarlierNode struct {
-	ID            kafka.BrokerID
-	IncarnationID record.UUID
-	Endpoints     []record.Endpoint
+	ID        kafka.BrokerID
+	Endpoints []record.Endpoint
 	// IsBroker is false for a dedicated controller, which is never Fenced.
 	IsBroker, Fenced bool
 }
@@ -29,16 +28,15 @@ func IsEarlierRelease(features []record.Feature) bool {
 func EarlierNodes(img *image.Image, self kafka.BrokerID) (nodes []EarlierNode) {
 	for b := range img.Brokers() {
 		if b.ID != self && IsEarlierRelease(b.Features) && !isFormerBroker(img, b.ID) {
-			nodes = append(nodes, EarlierNode{ID: b.ID, IncarnationID: b.IncarnationID,
-				Endpoints: b.Endpoints, IsBroker: true, Fenced: b.Fenced})
+			nodes = append(nodes, EarlierNode{ID: b.ID, Endpoints: b.Endpoints, IsBroker: true,
+				Fenced: b.Fenced})
 		}
 	}
 	for c := range img.Controllers() {
 		id := c.ControllerID
 		isLatest := img.Broker(id) == nil || isFormerBroker(img, id)
 		if id != self && IsEarlierRelease(c.Features) && isLatest {
-			nodes = append(nodes, EarlierNode{ID: id, IncarnationID: c.IncarnationID,
-				Endpoints: c.Endpoints})
+			nodes = append(nodes, EarlierNode{ID: id, Endpoints: c.Endpoints})
 		}
 	}
 	return nodes

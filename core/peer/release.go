@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,11 +11,14 @@ import (
 	"odradek/core/task"
 )
 
+var errNoTopic = errors.New("the cluster has no topic")
+
 // IsOutdated reports whether the peer runs Odradek 0.5 or earlier. A peer that does not authorize
 // the request counts as current. An error is not logged, because the node may be permanently gone.
 //
 // Releases 0.5 and 0.6 send the same ApiVersions responses, registrations and heartbeats. But 0.6
-// has added a topic setting, so IsOutdated requests that setting for a topic, which must exist.
+// has added a topic setting, so IsOutdated requests that setting for an existing topic. If
+// topic is empty, it can identify only a Legacy peer, and returns an error for a later release.
 //
 //sim:unreached all simulated nodes run this release
 func (p *Peer) IsOutdated(t *task.Task, topic string, deadline kafka.Instant) (bool, error) {
@@ -25,6 +29,9 @@ func (p *Peer) IsOutdated(t *task.Task, topic string, deadline kafka.Instant) (b
 	}
 	if p.software != Odradek {
 		return p.software == Legacy, nil
+	}
+	if topic == "" {
+		return false, errNoTopic
 	}
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.Version = 4

@@ -9,19 +9,20 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/protocol/healing"
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/dev/testkit/suite"
-	"odradek/sim/client"
 	"odradek/sim/server"
 )
 
 const (
 	outdatedError   = "runs Odradek 0.5 or earlier, and this release cannot run beside it"
-	outdatedMessage = "rejecting a node that runs Odradek 0.5 or earlier"
+	outdatedMessage = "fencing a broker that runs Odradek 0.5 or earlier"
 )
 
 // mixedCluster has the voters 1 to 3 and a topic. Its nodes can pose as earlier releases.
@@ -29,10 +30,25 @@ type mixedCluster struct {
 	*members
 	// release has "0.5" or "0.6" for a node that is not current.
 	release map[kafka.BrokerID]string
+	// config is that of the next node to join.
+	config server.Config
+	// dials counts the nodes' connection attempts by address.
+	dials map[env.Address]int
+	// queries counts the connections on which a current node has asked for a release. With
+	// dropsQueries they get no response, as from a node that is starting.
+	queries      int
+	dropsQueries bool
 }
 
 func newMixedCluster(t *testing.T, release map[kafka.BrokerID]string) *mixedCluster {
-	c := &mixedCluster{newMembers(t), release}
+	return newMixedClusterWith(t, release, server.Config{})
+}
+
+func newMixedClusterWith(t *testing.T, release map[kafka.BrokerID]string,
+	nodes server.Config) *mixedCluster {
+	nodes.Cluster = nodeIDs(1, 2, 3)
+	c := &mixedCluster{members: newMembers(t), release: release, config: nodes,
+		dials: map[env.Address]int{}}
 	c.allowHaltWith(outdatedError)
 	for _, id := range nodeIDs(1, 2, 3, 4, 5) {
 		c.join(id)
@@ -43,9 +59,8 @@ func newMixedCluster(t *testing.T, release map[kafka.BrokerID]string) *mixedClus
 }
 
 func (c *mixedCluster) join(id kafka.BrokerID) {
-	c.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3), Boots: func(w *env.World) {
-		w.Network = releaseNetwork{w.Network, c, id}
-	}}, id)
+	c.config.Boots = func(w *env.World) { w.Network = releaseNetwork{w.Network, c, id} }
+	c.addNodes(c.config, id)
 }
 
 func (c *mixedCluster) restartAs(release string, ids ...kafka.BrokerID) {
@@ -83,13 +98,15 @@ type releaseNetwork struct {
 
 type releaseConn struct {
 	env.Conn
+	cluster                 *mixedCluster
 	isEarlier, hidesSetting bool
 }
 
 func (n releaseNetwork) Dial(t *task.Task, to env.Address, o env.Options, handler env.ConnHandler,
 	deadline kafka.Instant) (env.Conn, error) {
 	conn, err := n.Network.Dial(t, to, o, handler, deadline)
-	c := releaseConn{Conn: conn, isEarlier: n.cluster.release[n.self] != ""}
+	n.cluster.dials[to]++
+	c := releaseConn{Conn: conn, cluster: n.cluster, isEarlier: n.cluster.release[n.self] != ""}
 	for id, node := range n.cluster.node {
 		if node.Address() == to && n.cluster.release[id] == "0.5" {
 			c.hidesSetting = !c.isEarlier
@@ -100,13 +117,27 @@ func (n releaseNetwork) Dial(t *task.Task, to env.Address, o env.Options, handle
 
 func (c releaseConn) Send(chunks []env.Chunk) {
 	header, body, _ := wire.ParseRequestHeader(chunks[0].Bytes[4:])
-	if header.Key != wire.KeyBrokerRegistration && header.Key != wire.KeyDescribeConfigs {
+	if header.Key == wire.KeyAPIVersions && bytes.HasSuffix(header.ClientID, []byte("-release")) &&
+		!c.isEarlier {
+		c.cluster.queries++
+		if c.cluster.dropsQueries {
+			return
+		}
+	}
+	if header.Key != wire.KeyBrokerRegistration && header.Key != wire.KeyControllerRegistration &&
+		header.Key != wire.KeyDescribeConfigs {
 		c.Conn.Send(chunks)
 		return
 	}
 	request := suite.Must(wire.ParseKmsg(header.Key, header.Version, body))
 	switch q := request.(type) {
 	case *kmsg.BrokerRegistrationRequest:
+		for i := range q.Features {
+			if q.Features[i].Name == healing.Feature && c.isEarlier {
+				q.Features[i].MaxSupportedVersion = 1
+			}
+		}
+	case *kmsg.ControllerRegistrationRequest:
 		for i := range q.Features {
 			if q.Features[i].Name == healing.Feature && c.isEarlier {
 				q.Features[i].MaxSupportedVersion = 1
@@ -161,40 +192,77 @@ func TestRollingUpgradeFromRelease06(t *testing.T) {
 	}
 }
 
-func TestNodeOfRelease05IsFencedAndGetsNoVotes(t *testing.T) {
+func TestBrokerOfRelease05IsFencedAndCanShutDown(t *testing.T) {
 	c := newMixedCluster(t, map[kafka.BrokerID]string{})
-	leader := c.node[1].Quorum().Leader()
-	old := leader%3 + 1
-	c.restartAs("0.5", old)
+	c.restartAs("0.5", 5)
 	c.world.RunFor(30 * time.Second)
-	if !c.isFenced(old) || c.countLogged(outdatedMessage) != 4 {
-		t.Fatalf("fenced: %v, with %d messages", c.isFenced(old), c.countLogged(outdatedMessage))
-	}
-	if code := c.requestVote(leader, old); code != kafka.ErrUnsupportedVersion {
-		t.Errorf("the vote request got %v", code)
+	if !c.isFenced(5) || c.countLogged(outdatedMessage) != 1 || c.queries != 1 {
+		t.Fatalf("fenced: %v, with %d messages and %d queries", c.isFenced(5),
+			c.countLogged(outdatedMessage), c.queries)
 	}
 
-	c.restartAs("0.6", old)
+	// A broker whose request to shut down is rejected retries it for 2 s.
+	began := c.world.Now()
+	c.shutDown(5)
+	if took := c.world.Now().Since(began); took > time.Second {
+		t.Errorf("the shutdown took %v", took)
+	}
+
+	c.restartAs("0.6", 5)
 	c.agree(3, 1, 2, 3, 4, 5)
-	if code := c.requestVote(leader, old); c.isFenced(old) || code != kafka.None {
-		t.Errorf("after the upgrade: fenced %v, and the vote request got %v", c.isFenced(old), code)
+	if c.isFenced(5) {
+		t.Error("the broker is fenced after its upgrade")
 	}
 }
 
-// requestVote sends a pre-vote, and returns the top-level error.
-func (c *mixedCluster) requestVote(voter, candidate kafka.BrokerID) (code kafka.ErrorCode) {
-	q := &kmsg.VoteRequest{Version: 2, VoterID: int32(voter), Topics: []kmsg.VoteRequestTopic{{
-		Topic:      kafka.MetadataTopic,
-		Partitions: []kmsg.VoteRequestTopicPartition{{CandidateID: int32(candidate), PreVote: true}}}}}
-	c.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
-		conn, err := c.dial(t, w, c.node[voter].PeersAddress())
-		if err != nil {
-			c.Error(err)
-			return
-		}
-		defer conn.Close()
-		_, response := conn.Call(t, q)
-		code = kafka.ErrorCode(response.(*kmsg.VoteResponse).ErrorCode)
-	})
-	return code
+func TestNodesOfRelease06ThatAreGoneAreNotQueried(t *testing.T) {
+	c := newMixedClusterWith(t, map[kafka.BrokerID]string{5: "0.6", 6: "0.6"},
+		server.Config{Joins: true})
+	c.config.Cluster, c.config.OnlyController = nodeIDs(1, 2, 3, 6), true
+	c.config.Settings.Flags = []config.Entry{{Name: config.QuorumAutoJoin, Value: "false"}}
+	c.join(6) // registered but not a voter, like a controller that was removed
+	c.agree(3, 1, 2, 3, 4, 5, 6)
+	c.stop(5, 6)
+	c.agree(3, 1, 2, 3, 4)
+	if gone := controller.EarlierNodes(c.node[4].ShardMetadata(0), 4); len(gone) != 2 {
+		t.Fatalf("got the earlier nodes %+v, want 5 and 6", gone)
+	}
+
+	clear(c.dials)
+	for _, id := range nodeIDs(1, 2, 3, 4) {
+		c.restartAs("", id)
+		c.agree(3, 1, 2, 3, 4)
+	}
+	if n := c.dials[c.node[5].Address()] + c.dials[c.node[6].PeersAddress()]; n > 0 {
+		t.Errorf("the nodes that are gone were dialed %d times", n)
+	}
+}
+
+func TestSilentNodesOfRelease06DelayAStartOnlyBriefly(t *testing.T) {
+	startup := func(release string) time.Duration {
+		c := newMixedCluster(t, allOn(release))
+		defer c.close()
+		c.shutDown(5)
+		c.release[5], c.dropsQueries = "", true
+		c.node[5].Start()
+		c.await("the process", c.node[5].Up)
+		began := c.world.Now()
+		c.world.RunWhile(began.Plus(time.Minute), func() bool { return !c.node[5].Serves() })
+		return c.world.Now().Since(began)
+	}
+	usual, delayed := startup(""), startup("0.6")
+	if delayed <= usual || delayed > usual+700*time.Millisecond {
+		t.Errorf("the start took %v, and %v among current nodes", delayed, usual)
+	}
+}
+
+func TestNoAnonymousQueryIsSentWithAnAuthorizer(t *testing.T) {
+	c := newMixedClusterWith(t, allOn("0.6"), server.Config{Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.AuthorizerClass, Value: config.StandardAuthorizer},
+			{Name: config.SuperUsers, Value: "User:ANONYMOUS"}}}})
+	c.restartAs("", 5)
+	c.agree(3, 1, 2, 3, 4, 5)
+	if c.queries > 0 {
+		t.Errorf("%d queries were sent", c.queries)
+	}
 }

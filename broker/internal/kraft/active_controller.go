@@ -49,6 +49,8 @@ type activeController struct {
 	healer *healer.Healer
 	// firstWrites has what each broker has reported.
 	firstWrites map[kafka.BrokerID]firstWritesReport
+	// outdated has an entry for each registration whose release is known or being queried.
+	outdated map[kafka.BrokerEpoch]bool
 	// balancedAt is the last offset of the image that preferLeaders most recently scanned.
 	balancedAt kafka.Offset
 	// hadWrongClock is set if a broker had a wrong clock when relieveBrokers last ran.
@@ -68,7 +70,8 @@ type activeController struct {
 func newActiveController(m *Manager) *activeController {
 	c := &activeController{manager: m, log: m.metadataLog, loader: m.metadataLoader,
 		decisions: map[int16]controller.Decision{}, image: m.metadataLoader.image,
-		firstWrites: map[kafka.BrokerID]firstWritesReport{}, epoch: m.metadataLog.epoch()}
+		firstWrites: map[kafka.BrokerID]firstWritesReport{}, epoch: m.metadataLog.epoch(),
+		outdated: map[kafka.BrokerEpoch]bool{}}
 	for _, decision := range controller.Decisions() {
 		c.decisions[decision.Key] = decision
 	}
@@ -114,8 +117,8 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 // heartbeat renews a broker's session. Only a heartbeat that changes something needs a decision.
 func (c *activeController) heartbeat(t *task.Task, caller *kafka.Caller,
 	q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
-	if c.manager.isOutdated(kafka.BrokerID(q.BrokerID)) {
-		return controller.Reject(q, kafka.ErrUnsupportedVersion)
+	if !q.WantShutdown && c.isOutdated(q) {
+		q.WantFence = true
 	}
 	c.manager.timekeeper.ReadHeartbeat(q)
 	c.readFirstWrites(q)

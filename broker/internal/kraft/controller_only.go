@@ -36,12 +36,10 @@ func (m *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 			if err := controller.CheckFeatures(loader.image.Features()); err != nil {
 				return err
 			}
-			if err := m.checkReleases(t, loader.image); err != nil {
-				return err
-			}
 			m.Image = image.Empty()
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+			m.checkReleasesIfNew()
 			m.World.Loop.Spawn("await kraft.version", m.awaitDynamicQuorum)
 			m.World.Loop.Spawn("register as a controller", m.controllerRegistrationLoop)
 			return nil

@@ -88,8 +88,6 @@ type Manager struct {
 	leaving bool
 	// activePeers are the connections to the active controller, or to a former one.
 	activePeers [channelCount]activePeer
-	// releaseChecks has an entry for each other node that an earlier release has registered.
-	releaseChecks []*releaseCheck
 
 	// controller is nil unless this node is the active controller. The fields below hold controller
 	// state that must survive when it is replaced.

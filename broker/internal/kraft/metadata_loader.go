@@ -235,9 +235,6 @@ func (l *metadataLoader) start() {
 
 // publish sends the current image to every shard.
 func (l *metadataLoader) publish(changes image.Changes) {
-	if l.manager.quorum != nil {
-		l.manager.watchReleases(l.image)
-	}
 	l.publisher.publish(ImageUpdate{Image: l.image, Changes: changes,
 		upTo: l.image.Provenance().LastOffset})
 }

@@ -2,10 +2,11 @@ package kraft
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller"
 	"odradek/core/batch"
@@ -22,29 +23,26 @@ import (
 
 // A node that runs Odradek 0.5 or earlier is outdated, and must not run beside this release:
 //
-//	this node starts   it stops, before it writes to its metadata log if that log lists the other
-//	this node runs     it denies the other its vote and, as the controller, lets its session expire
+//	a starting node         stops before it writes to its metadata log, if that log lists one
+//	a node without a log    stops as soon as it has joined and knows the other nodes
+//	the active controller   fences an outdated broker until it registers again
 //
 // A registration does not tell 0.5 from 0.6, and remains if all nodes are stopped for an upgrade.
 // Only a running process therefore counts; see peer.Peer.IsOutdated. A broker responds only once it
-// has been unfenced, so an outdated one serves for a few seconds. An outdated node goes unnoticed
-// while the cluster has no topic, and a dedicated controller can query only plaintext brokers.
+// has been unfenced, so an outdated one serves briefly, and again under each new controller.
+//
+// The checks catch the ordinary mistake, and must not disturb an upgrade from 0.6. A node that
+// cannot be queried therefore counts as current.
 
 const (
 	upgradeRemedy = "upgrade every node to release 0.6 first, or stop all nodes and upgrade them " +
 		"together"
-	// releaseTimeout limits the wait for a node that is down or still starting.
-	releaseTimeout = 2 * time.Second
-	// The delay between two queries of a node doubles from releaseBackoffMin to releaseBackoffMax.
-	releaseBackoffMin = 100 * time.Millisecond
-	releaseBackoffMax = 10 * time.Second
+	// releaseTimeout is short because it delays startup: a node that is starting too accepts the
+	// connection, but does not respond.
+	releaseTimeout = 500 * time.Millisecond
+	// releaseBackoff is the controller's minimum delay after a failed query of a broker.
+	releaseBackoff = 5 * time.Second
 )
-
-// releaseCheck is what a running node knows about a registration from an earlier release.
-type releaseCheck struct {
-	node     controller.EarlierNode
-	outdated bool
-}
 
 // checkLoggedReleases calls checkReleases with the whole local metadata log, committed or not.
 //
@@ -63,16 +61,31 @@ func (m *Manager) checkLoggedReleases(t *task.Task, l *log.Log, img *image.Image
 	return m.checkReleases(t, img)
 }
 
-// checkReleases returns an error if an unfenced node is outdated. It is a step of startup.
+// checkReleasesIfNew stops a node that has joined with an empty metadata log, if another node is
+// outdated. It does not wait, because a broker that has registered must start its heartbeats.
+func (m *Manager) checkReleasesIfNew() {
+	img := m.metadataLoader.image
+	if m.metadataLoader.endAtStartup > 0 || len(controller.EarlierNodes(img, m.Node.NodeID)) == 0 {
+		return
+	}
+	m.World.Loop.Spawn("check the nodes' releases", func(t *task.Task) {
+		if err := m.checkReleases(t, img); err != nil {
+			m.Abort(err)
+		}
+	})
+}
+
+// checkReleases returns an error if an unfenced broker or a voter is outdated.
+//
+//sim:unreached all simulated nodes run this release
 func (m *Manager) checkReleases(t *task.Task, img *image.Image) error {
 	nodes := slices.DeleteFunc(controller.EarlierNodes(img, m.Node.NodeID),
-		func(n controller.EarlierNode) bool { return n.Fenced })
-	if len(nodes) == 0 {
-		return nil
-	}
+		func(n controller.EarlierNode) bool {
+			return n.Fenced || !n.IsBroker && !m.isVoterIn(img, n.ID)
+		})
 	errs := make([]error, len(nodes))
 	task.Each(t, "query a node's release", len(nodes), len(nodes), func(t *task.Task, i int) {
-		// Ignore the error: watchReleases queries a node that does not respond now.
+		// An error means that the node is down or starting, as is usual during an upgrade.
 		if outdated, _ := m.queryRelease(t, img, nodes[i]); outdated {
 			errs[i] = fmt.Errorf("node %d runs Odradek 0.5 or earlier, and this release cannot run "+
 				"beside it; %s", nodes[i].ID, upgradeRemedy)
@@ -81,58 +94,49 @@ func (m *Manager) checkReleases(t *task.Task, img *image.Image) error {
 	return cmp.Or(errs...)
 }
 
-// watchReleases starts a check for each new registration from an earlier release, and ends those of
-// replaced registrations.
-func (m *Manager) watchReleases(img *image.Image) {
-	var checks []*releaseCheck
-	for _, node := range controller.EarlierNodes(img, m.Node.NodeID) {
-		c := m.releaseCheckOf(node.ID)
-		if c == nil || c.node.IncarnationID != node.IncarnationID {
-			c = &releaseCheck{node: node}
-			m.World.Loop.Spawn("watch a node's release", func(t *task.Task) { m.releaseLoop(t, c) })
-		}
-		checks = append(checks, c)
-	}
-	m.releaseChecks = checks
-}
-
-// releaseLoop queries a node until it is known to be current. That includes an outdated node, which
-// may need votes after its upgrade before it can register again.
+// isVoterIn reports whether a node is in the image's voter set or, without one, in the static set.
 //
 //sim:unreached all simulated nodes run this release
-func (m *Manager) releaseLoop(t *task.Task, c *releaseCheck) {
-	pause := releaseBackoffMin
-	for !m.Stopping && m.releaseCheckOf(c.node.ID) == c {
-		outdated, err := m.queryRelease(t, m.metadataLoader.image, c.node)
-		if err == nil && !outdated {
-			c.outdated = false
-			return
-		}
-		if outdated && !c.outdated {
-			c.outdated = true
-			m.World.Log.Error("rejecting a node that runs Odradek 0.5 or earlier", "peer", c.node.ID,
-				"remedy", "stop that node, and start it with release 0.6 or later")
-		}
-		t.Sleep(pause)
-		pause = min(2*pause, releaseBackoffMax)
+func (m *Manager) isVoterIn(img *image.Image, id kafka.BrokerID) bool {
+	if voters := img.Quorum().Voters; len(voters) > 0 {
+		return slices.ContainsFunc(voters, func(v record.VoterNode) bool { return v.ID == id })
+	}
+	return slices.ContainsFunc(m.Node.Cluster.Voters, func(v config.Voter) bool { return v.ID == id })
+}
+
+// isOutdated reports whether the sender of a heartbeat is known to be outdated. If its release is
+// unknown, it starts a query. Only heartbeats start queries, so a broker that is gone gets none.
+func (c *activeController) isOutdated(q *kmsg.BrokerHeartbeatRequest) bool {
+	b := c.image.Broker(kafka.BrokerID(q.BrokerID))
+	if b == nil || b.Epoch != kafka.BrokerEpoch(q.BrokerEpoch) ||
+		!controller.IsEarlierRelease(b.Features) {
+		return false
+	}
+	outdated, queried := c.outdated[b.Epoch]
+	if !queried && !b.Fenced {
+		c.outdated[b.Epoch] = false
+		c.manager.World.Loop.Spawn("query a broker's release",
+			func(t *task.Task) { c.learnRelease(t, b) })
+	}
+	return outdated
+}
+
+// learnRelease queries a broker and records the result. After a failure, a later heartbeat retries.
+//
+//sim:unreached all simulated nodes run this release
+func (c *activeController) learnRelease(t *task.Task, b *image.Broker) {
+	node := controller.EarlierNode{ID: b.ID, Endpoints: b.Endpoints, IsBroker: true}
+	outdated, err := c.manager.queryRelease(t, c.loader.image, node)
+	switch {
+	case err != nil:
+		t.Sleep(releaseBackoff)
+		delete(c.outdated, b.Epoch)
+	case outdated:
+		c.outdated[b.Epoch] = true
+		c.manager.World.Log.Error("fencing a broker that runs Odradek 0.5 or earlier", "broker", b.ID,
+			"remedy", "stop that broker, and start it with release 0.6 or later")
 	}
 }
-
-func (m *Manager) releaseCheckOf(id kafka.BrokerID) *releaseCheck {
-	for _, c := range m.releaseChecks {
-		if c.node.ID == id {
-			return c
-		}
-	}
-	return nil
-}
-
-func (m *Manager) isOutdated(id kafka.BrokerID) bool {
-	c := m.releaseCheckOf(id)
-	return c != nil && c.outdated
-}
-
-var errNoTopic = errors.New("the cluster has no topic")
 
 // queryRelease reports whether a node is outdated. One without a usable listener counts as current.
 //
@@ -145,17 +149,27 @@ func (m *Manager) queryRelease(t *task.Task, img *image.Image, node controller.E
 	}
 	defer p.Close()
 	p.Expect(m.ClusterID, node.ID)
+	anyTopic := ""
 	for topic := range img.Topics() {
-		return p.IsOutdated(t, topic.Name, t.Now().Plus(releaseTimeout))
+		anyTopic = topic.Name
+		break
 	}
-	return false, errNoTopic
+	return p.IsOutdated(t, anyTopic, t.Now().Plus(releaseTimeout))
 }
 
-// peerOf returns a client for a node, or nil if this node has no settings for any of its listeners.
+// peerOf returns a client for a node, or nil if this node has no settings for any of its listeners
+// or may be denied there.
 //
 //sim:unreached all simulated nodes run this release
 func (m *Manager) peerOf(node controller.EarlierNode) *peer.Peer {
 	cluster := m.Node.Cluster
+	login := cluster.ControllerLogin
+	if node.IsBroker {
+		login = cluster.BrokerLogin
+	}
+	if !m.isAlwaysAuthorized(login) {
+		return nil
+	}
 	clientID := fmt.Sprintf("node-%d-release", m.Node.NodeID)
 	for _, e := range node.Endpoints {
 		address := env.Address(config.JoinHostPort(e.Host, e.Port))
@@ -169,4 +183,18 @@ func (m *Manager) peerOf(node controller.EarlierNode) *peer.Peer {
 		}
 	}
 	return nil
+}
+
+// isAlwaysAuthorized reports whether no ACL can deny a request with this login, which is nil
+// without SASL. A denial would put a warning into a healthy node's audit log. This node knows
+// neither the address from which the peer sees it nor, without a user name, its own principal. With
+// an authorizer, only a named super user is therefore safe.
+//
+//sim:unreached all simulated nodes run this release
+func (m *Manager) isAlwaysAuthorized(login *config.Login) bool {
+	if m.Node.Authorization == nil {
+		return true
+	}
+	return login != nil && !login.External() &&
+		slices.Contains(m.Node.Authorization.SuperUsers, "User:"+login.User)
 }

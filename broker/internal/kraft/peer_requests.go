@@ -17,11 +17,6 @@ import (
 // (82), and client requests forwarded in an Envelope (58).
 
 func (m *Manager) vote(t *task.Task, _ *session.Request, body *kmsg.VoteRequest) kmsg.Response {
-	for _, topic := range body.Topics {
-		if len(topic.Partitions) > 0 && m.isOutdated(kafka.BrokerID(topic.Partitions[0].CandidateID)) {
-			return &kmsg.VoteResponse{ErrorCode: int16(kafka.ErrUnsupportedVersion)}
-		}
-	}
 	return m.quorum.Vote(t, body)
 }
 
