@@ -111,8 +111,8 @@ func shareMembershipDefinitions() []Definition {
 		{Name: ShareMaxSize, Type: Int, Default: "200", check: within(limits{1, 1000}),
 			Doc: "The maximum number of members in a share group."},
 		{Name: ShareInitializeRetryIntervalMs, Type: Int, Default: "30000", check: least(1),
-			Doc: "The time in milliseconds after which the group coordinator retries the" +
-				" initialization of a share partition."},
+			Doc: "Has no effect: the group coordinator retries the initialization of a share partition" +
+				" at the group's next heartbeat."},
 	}
 }
 
