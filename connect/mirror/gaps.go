@@ -36,7 +36,14 @@ func (s *source) updateCompaction(sources map[string]describedSettings) {
 			undescribed[topic] = true
 		}
 	}
-	s.tombstoneMillis, s.undescribed = current, undescribed
+	since := map[string]int64{}
+	for topic, millis := range current {
+		since[topic] = time.Now().UnixMilli()
+		if previous, known := s.tombstoneMillis[topic]; known && previous == millis {
+			since[topic] = s.tombstoneSince[topic]
+		}
+	}
+	s.tombstoneMillis, s.tombstoneSince, s.undescribed = current, since, undescribed
 }
 
 // checkGaps fails if a run may skip a tombstone that the target needs.
@@ -116,10 +123,7 @@ func (s *source) advanceCaughtUp(ctx context.Context, p *partition, reached goal
 			return
 		}
 	}
-	p.caughtUpMillis = reached.millis
-	p.firstCopy = false
-	p.lowestRetention = nil
-	s.noteRetention(p)
+	s.setCaughtUp(p, reached.millis)
 	s.storePosition(p, connect.NoOffset)
 }
 
@@ -129,8 +133,18 @@ func (s *source) isAdvanceDue(p *partition, millis int64) bool {
 	if p.lowestRetention != nil {
 		retention = *p.lowestRetention
 	}
-	if s.tombstoneMillis[p.Topic] > retention {
+	if s.tombstoneMillis[p.Topic] > retention && millis > s.tombstoneSince[p.Topic] {
 		return millis > p.caughtUpMillis // an operator raises the setting before a long stop
 	}
 	return millis-p.caughtUpMillis > retention/advancesPerRetention
+}
+
+// setCaughtUp moves caughtUpMillis to a time. A raised retention counts only if it preceded that.
+func (s *source) setCaughtUp(p *partition, millis int64) {
+	p.caughtUpMillis = millis
+	p.firstCopy = false
+	if millis > s.tombstoneSince[p.Topic] {
+		p.lowestRetention = nil
+		s.noteRetention(p)
+	}
 }

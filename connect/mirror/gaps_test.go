@@ -1,7 +1,9 @@
 package mirror
 
 import (
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -26,17 +28,33 @@ func TestRecoveryGapIsNoSignOfCompaction(t *testing.T) {
 	}
 }
 
-func TestRaisedRetentionAppliesOnceCaughtUp(t *testing.T) {
+func TestRaisedRetentionCountsOnceCaughtUpAfterIt(t *testing.T) {
 	const day = gateway.TombstoneMillisDefault
-	s := &source{tombstoneMillis: map[string]int64{"t": day}}
-	p := &partition{TopicPartition: connect.TopicPartition{Topic: "t"},
-		position: position{caughtUpMillis: 1}}
-	s.noteRetention(p)
-	if s.isAdvanceDue(p, 2) {
-		t.Error("an advance is due after 1 ms")
+	s := &source{}
+	setRetention := func(millis int) {
+		var settings describedSettings
+		settings.All = map[string]string{"cleanup.policy": "compact",
+			"delete.retention.ms": strconv.Itoa(millis)}
+		s.updateCompaction(map[string]describedSettings{"t": settings})
 	}
-	s.tombstoneMillis["t"] = 7 * day
-	if !s.isAdvanceDue(p, 2) {
-		t.Error("an advance is not due after the retention was raised")
+	twoDaysAgo := time.Now().UnixMilli() - 2*day
+	p := &partition{TopicPartition: connect.TopicPartition{Topic: "t"},
+		position: position{caughtUpMillis: twoDaysAgo}}
+	setRetention(day)
+	s.noteRetention(p)
+	setRetention(7 * day)
+	s.setCaughtUp(p, twoDaysAgo+1)
+	if !s.mayMissTombstones(p) {
+		t.Error("a goal from before the change has hidden the lag")
+	}
+
+	raised := s.tombstoneSince["t"]
+	s.setCaughtUp(p, raised-1)
+	if s.isAdvanceDue(p, raised) || !s.isAdvanceDue(p, raised+1) {
+		t.Error("an advance must be due with the first goal after the change")
+	}
+	s.setCaughtUp(p, raised+1)
+	if *p.lowestRetention != 7*day {
+		t.Errorf("the retention is %d ms after that goal", *p.lowestRetention)
 	}
 }

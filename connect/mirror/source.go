@@ -56,6 +56,8 @@ type source struct {
 	previous run
 	// tombstoneMillis has the delete.retention.ms of each compacted topic.
 	tombstoneMillis map[string]int64
+	// tombstoneSince has the time, in Unix milliseconds, at which each of those values was first seen.
+	tombstoneSince map[string]int64
 	// undescribed holds the topics that may be compacted, because their settings cannot be read.
 	undescribed map[string]bool
 
