@@ -34,7 +34,7 @@ func (s *Shard) wrap(c *conn, b buffer, size int) *env.Frame {
 	return pooled.frame
 }
 
-// Recycle is called by the last Frame.Release.
+// Recycle is called by Frame.Release.
 func (p *pooledFrame) Recycle(f *env.Frame) {
 	s := p.shard
 	s.deliveredBytes -= p.size

@@ -36,10 +36,12 @@ import (
 // error, and so is a comment about a name that no string literal has. An exemption needs its
 // comment, its variable and a use of that variable.
 
-// checkerDirs are the directories that are searched for rules, with their subdirectories.
+// checkerDirs are the directories that are searched for rules, with their subdirectories. A rule
+// belongs to the first file that names it.
 var checkerDirs = []string{
-	"sim",
+	"sim/invariants",
 	"jepsen/check",
+	"sim",
 	"streams/streamstest",
 	"connect/internal/simulation",
 	"schema/registry/internal/simulation",
@@ -130,8 +132,9 @@ func fileWithLiteral(files []checkerFile, text string) string {
 // parseCheckers parses the Go files of checkerDirs, except for tests.
 func parseCheckers(repository fs.FS) ([]checkerFile, error) {
 	var files []checkerFile
+	skipped := slices.Clone(toolDirs)
 	visit := func(path string, _ fs.DirEntry, err error) error {
-		if slices.Contains(toolDirs, path) {
+		if slices.Contains(skipped, path) {
 			return fs.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -150,6 +153,7 @@ func parseCheckers(repository fs.FS) ([]checkerFile, error) {
 		if err := fs.WalkDir(repository, dir, visit); err != nil {
 			return nil, fmt.Errorf("read the simulation rules: %w", err)
 		}
+		skipped = append(skipped, dir)
 	}
 	return files, nil
 }

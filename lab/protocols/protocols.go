@@ -21,7 +21,8 @@ type Protocol struct {
 // Variant is a named change of the protocol.
 type Variant struct {
 	// Name selects the variant. It has up to 40 ASCII letters, digits, dots, hyphens and underscores,
-	// and starts with a letter or a digit. Names joined by "+" apply their variants in that order.
+	// and starts with a letter or a digit. Names joined by "+" apply their variants in that order,
+	// and each variant or base only once.
 	Name string
 	// Summary is an optional line for the lists of variants.
 	Summary string

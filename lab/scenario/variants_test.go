@@ -78,12 +78,9 @@ func TestASharedBaseIsAppliedOnce(t *testing.T) {
 		note := func(*protocols.Protocol) { applied = append(applied, name) }
 		return protocols.Variant{Name: name, Base: base, Apply: note}
 	}
-	own := []protocols.Variant{variant("base", ""), variant("a", "base"), variant("b", "base"),
-		{Name: "both", Base: "a+b"}}
-	suite.NoError(t, CheckVariants(own[:3]))
-	before := len(applied)
-	suite.NoError(t, CheckVariants(own))
-	if got := strings.Join(applied[2*before:], " "); got != "base a b" {
-		t.Errorf("the variant both applies %q", got)
+	known := []protocols.Variant{variant("base", ""), variant("a", "base"), variant("b", "base")}
+	suite.Must(findProtocol("a+b", known))
+	if got := strings.Join(applied, " "); got != "base a b" {
+		t.Errorf("a+b applies %q", got)
 	}
 }
