@@ -200,7 +200,7 @@ func TestLayersImportOnlyEarlierOnes(t *testing.T) {
 	var earlier []string
 	for _, l := range layers {
 		for imported := range strings.FieldsSeq(l.imports) {
-			if !slices.Contains(earlier, imported) {
+			if !under(imported, earlier...) {
 				t.Errorf("%s may import %s, which is not above it", l.dir, imported)
 			}
 		}

@@ -3,9 +3,6 @@ package offset
 import "odradek/core/kafka"
 
 // Topics is the topic metadata of the current image.
-//
-// It may also have a method IsDeleting(name string) bool, which reports that the image includes a
-// deletion of the name for which Store.TopicDeleted has not finished.
 type Topics interface {
 	// TopicID returns the ID of the named topic, if it exists.
 	TopicID(name string) (id kafka.TopicID, ok bool)

@@ -196,6 +196,8 @@ type cluster struct {
 	version    int64
 }
 
+func (c *cluster) IsDeleting(string) bool { return false }
+
 func (c *cluster) setTopic(name string, partitions int32) {
 	c.partitions[name] = partitions
 	c.version++
