@@ -52,7 +52,7 @@ type placedInput[K any] struct {
 }
 
 type keyStore[K any] struct {
-	*store.Store
+	store  *store.Store // not embedded, which would compile its methods again for each K
 	schema KeySchema[K]
 }
 
@@ -250,7 +250,7 @@ func (in *placedInput[K]) encode(key K) []byte {
 func (in *placedInput[K]) storedKeys() (keys []K) {
 	for _, s := range in.stores {
 		visited := 0
-		s.Range(nil, nil, func(storeKey, _ []byte, _ int64) bool {
+		s.store.Range(nil, nil, func(storeKey, _ []byte, _ int64) bool {
 			encoded := s.schema.RecordKey(storeKey)
 			if encoded == nil {
 				return true
