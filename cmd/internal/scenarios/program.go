@@ -40,8 +40,8 @@ func Run(ctx context.Context, line []string, c *cli.Console, own []protocols.Var
 	command, err := root.ExecuteContextC(ctx)
 	if usage, ok := errors.AsType[*cli.UsageError](err); ok {
 		// ReportWith would take the first word of "go run ." for the program's name.
-		err = fmt.Errorf("%s\nRun `%s --help` for usage.", usage.Message, command.CommandPath())
-		err = &cli.StatusError{Status: cli.ExitUsage, Err: err}
+		text := fmt.Sprintf("%s\nRun `%s --help` for usage.", usage.Message, command.CommandPath())
+		err = &cli.StatusError{Status: cli.ExitUsage, Err: errors.New(text)}
 	}
 	return cli.ReportWith(c.Err, name, err, cli.ExplainSystem)
 }
