@@ -36,7 +36,7 @@ type Rules struct {
 	// their assignment. It returns a candidate's ID, or NoBroker to wait; choosing one that is not
 	// Live also waits. It is called again for each report of a log. Kafka takes the first live ISR
 	// member at once. With this rule, the choice of a replica outside the ISR makes it the only
-	// member, no election counts as unclean, and preferred elections do nothing.
+	// member, no election is recorded as unclean, and preferred elections do nothing.
 	Elect func([]Candidate) BrokerID
 
 	// MatchOnce lets a follower truncate at its leader's request only once in each leader epoch.

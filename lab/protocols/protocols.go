@@ -22,7 +22,7 @@ type Protocol struct {
 type Variant struct {
 	// Name selects the variant. It has up to 40 ASCII letters, digits, dots, hyphens and underscores,
 	// and starts with a letter or a digit. Names joined by "+" apply their variants in that order,
-	// and each variant or base only once.
+	// after all of their bases. If two set the same rule, the later one wins.
 	Name string
 	// Summary is an optional line for the lists of variants.
 	Summary string

@@ -87,7 +87,10 @@ func findProtocol(names string, known []protocols.Variant) (*Protocol, error) {
 	return p, nil
 }
 
+// apply applies the bases of all named variants first, and each variant only once, so that no base
+// undoes a variant.
 func (p *Protocol) apply(names string, known []protocols.Variant) error {
+	var named []protocols.Variant
 	for name := range strings.SplitSeq(names, "+") {
 		i := indexOfVariant(known, name)
 		if i < 0 {
@@ -96,18 +99,18 @@ func (p *Protocol) apply(names string, known []protocols.Variant) error {
 		if name == protocols.Default {
 			return fmt.Errorf("%s cannot be combined with a variant; remove it", protocols.Default)
 		}
-		if slices.Contains(p.applied, name) {
-			continue // a shared base would undo the first variant that builds on it
-		}
-		p.applied = append(p.applied, name)
 		v := known[i]
+		named = append(named, v)
 		if v.Base != "" && v.Base != protocols.Default {
 			// A base is an earlier variant, so there is no cycle.
 			if err := p.apply(v.Base, known[:i]); err != nil {
-				return fmt.Errorf("in Base: %w", err)
+				return fmt.Errorf("in Base, which must be listed earlier: %w", err)
 			}
 		}
-		if v.Apply != nil {
+	}
+	for _, v := range named {
+		if v.Apply != nil && !slices.Contains(p.applied, v.Name) {
+			p.applied = append(p.applied, v.Name)
 			v.Apply(&p.Protocol)
 		}
 	}

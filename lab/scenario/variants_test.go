@@ -21,15 +21,15 @@ func withSetting(text string) func(*protocols.Protocol) {
 func TestCheckVariants(t *testing.T) {
 	valid := protocols.WaiveISR
 	for want, own := range map[string][]protocols.Variant{
-		`invalid name ""`:                  {{Apply: valid}},
-		`invalid name "a+b"`:               {{Name: "a+b", Apply: valid}},
-		`invalid name "a,b"`:               {{Name: "a,b", Apply: valid}},
-		"a built-in variant has this name": {{Name: "majority", Apply: valid}},
-		"two variants have this name":      {{Name: "a", Apply: valid}, {Name: "a", Apply: valid}},
-		"set Apply":                        {{Name: "a"}},
-		`in Base: unknown variant "raft"`:  {{Name: "a", Base: "raft"}},
-		`in Base: unknown variant "a"`:     {{Name: "a", Base: "a"}},
-		`in Base: unknown variant "b"`:     {{Name: "a", Base: "b"}, {Name: "b", Base: "a"}},
+		`invalid name ""`:                        {{Apply: valid}},
+		`invalid name "a+b"`:                     {{Name: "a+b", Apply: valid}},
+		`invalid name "a,b"`:                     {{Name: "a,b", Apply: valid}},
+		"a built-in variant has this name":       {{Name: "majority", Apply: valid}},
+		"two variants have this name":            {{Name: "a", Apply: valid}, {Name: "a", Apply: valid}},
+		"set Apply":                              {{Name: "a"}},
+		`listed earlier: unknown variant "raft"`: {{Name: "a", Base: "raft"}},
+		`listed earlier: unknown variant "a"`:    {{Name: "a", Base: "a"}},
+		`listed earlier: unknown variant "b"`:    {{Name: "a", Base: "b"}, {Name: "b", Base: "a"}},
 
 		"did you mean I-StrongISR?":     {{Name: "a", Apply: waiving("StrongISR")}},
 		"expected NAME=VALUE":           {{Name: "a", Apply: withSetting("min.insync.replicas")}},
@@ -72,15 +72,19 @@ func TestOwnVariants(t *testing.T) {
 	}
 }
 
-func TestASharedBaseIsAppliedOnce(t *testing.T) {
+func TestBasesAreAppliedFirstAndOnce(t *testing.T) {
 	var applied []string
 	variant := func(name, base string) protocols.Variant {
 		note := func(*protocols.Protocol) { applied = append(applied, name) }
 		return protocols.Variant{Name: name, Base: base, Apply: note}
 	}
-	known := []protocols.Variant{variant("base", ""), variant("a", "base"), variant("b", "base")}
-	suite.Must(findProtocol("a+b", known))
-	if got := strings.Join(applied, " "); got != "base a b" {
-		t.Errorf("a+b applies %q", got)
+	known := []protocols.Variant{variant("base", ""), variant("a", "base"), variant("b", "base"),
+		variant("c", "")}
+	for names, want := range map[string]string{"a+b": "base a b", "c+b": "base c b"} {
+		applied = nil
+		suite.Must(findProtocol(names, known))
+		if got := strings.Join(applied, " "); got != want {
+			t.Errorf("%s applies %q, want %q", names, got, want)
+		}
 	}
 }

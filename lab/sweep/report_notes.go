@@ -99,18 +99,18 @@ func (r Report) caveats() (lines []string) {
 	return append(lines, r.runNotes()...)
 }
 
-// runNotes lists each note of a run with the cells in which it occurs.
+// runNotes lists each note of a run with the cells in which it occurs, and their first seeds.
 func (r Report) runNotes() (lines []string) {
 	items := map[string][]string{}
 	for _, c := range r.Cells {
-		counts := map[string]int{}
+		seeds := map[string][]uint64{}
 		for _, run := range c.Runs {
 			for _, note := range r.notesOf(run) {
-				counts[note]++
+				seeds[note] = append(seeds[note], run.Seed)
 			}
 		}
-		for note, count := range counts {
-			item := fmt.Sprintf("  %s: %d of %d", r.label(c), count, len(c.Runs))
+		for note, in := range seeds {
+			item := fmt.Sprintf("  %s: %d of %d; seed %d", r.label(c), len(in), len(c.Runs), in[0])
 			items[note] = append(items[note], item)
 		}
 	}
