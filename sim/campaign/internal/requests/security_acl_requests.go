@@ -164,7 +164,8 @@ func (p *aclProbe) alterInEnvelope(t *task.Task, _ *chance.Stream) {
 	defer conn.Close()
 	user := restrictedUser(p.user)
 	_, response := conn.Call(t, &kmsg.EnvelopeRequest{RequestData: harness.Frame(p.alteration())[4:],
-		RequestPrincipal: fmt.Appendf(nil, "\x00\x00\x05User%c%s\x00\x00", len(user)+1, user)})
+		RequestPrincipal:  fmt.Appendf(nil, "\x00\x00\x05User%c%s\x00\x00", len(user)+1, user),
+		ClientHostAddress: []byte{127, 0, 0, 1}})
 	if r, ok := response.(*kmsg.EnvelopeResponse); ok && r.ErrorCode == 0 {
 		var inner kmsg.IncrementalAlterConfigsResponse
 		if err := inner.ReadFrom(r.ResponseData[4:]); err != nil {
