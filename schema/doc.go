@@ -9,6 +9,8 @@
 //   - serde encodes and decodes records in Confluent's wire formats.
 //   - registry is the schema registry, which keeps its state in a topic.
 //
+// origin.go seals the header in which a mirror names the source of a record's schema.
+//
 // No schema ever causes a file or URL to be read: imports come only from references.
 //
 // Read schema.go first. See docs/guides/schemas.md.

@@ -1,7 +1,7 @@
 // Package authorize enforces the permissions in wire.Permissions. A Guard wraps a handler: it
 // removes unauthorized resources from the request, filters the response, and adds Kafka's
 // authorization errors. Produce, Fetch and OffsetCommit do not use a Guard: they check each
-// resource with a Connection.
+// resource with a Connection. A Control gives a shard its authorizer and audit log.
 //
 // A Guard blocks only in the wrapped handler. It never passes the handler a topic ID that it could
 // not resolve, because the handler may have newer metadata and serve the topic without

@@ -13,6 +13,7 @@ const (
 	ExitOK          = 0
 	ExitFailed      = 1
 	ExitUsage       = 2
+	ExitBrokerBug   = 4   // a simulated run has found a bug in Odradek
 	ExitInterrupted = 130 // 128 + SIGINT, by shell convention
 )
 

@@ -15,9 +15,6 @@ import (
 	"odradek/lab/scenario"
 )
 
-// exitBrokerBug is the exit status for a bug in Odradek, as in `odradek sim serve`.
-const exitBrokerBug = 4
-
 // play is one invocation.
 type play struct {
 	console       *cli.Console
@@ -134,7 +131,7 @@ func playVerdict(result *player.Result) error {
 		return &cli.StatusError{Status: cli.ExitUsage, Err: result.Err}
 	case player.Bug:
 		failure := result.Report.Failure
-		return &cli.StatusError{Status: exitBrokerBug, Err: &cli.Error{
+		return &cli.StatusError{Status: cli.ExitBrokerBug, Err: &cli.Error{
 			Message: strings.TrimSpace(fmt.Sprintf("%s: rule %s is violated by %v\n%s",
 				result.Name, failure.Rule, failure, failure.Detail)),
 			Hint: "this is a bug in Odradek; please report it with the scenario and the seed",

@@ -8,4 +8,6 @@
 //
 // Read server.go first, then collect.go, page.go and rounds.go. health.go has the probes and the
 // watchdog. See also docs/operate/monitor.md. reference_table_test.go describes every metric.
+//
+// The files client_*.go keep and export the metrics that clients push (KIP-714).
 package metrics

@@ -155,7 +155,7 @@ func (r *seedRun) startCluster() (err error) {
 // bootError chooses the exit status for a cluster that has not started.
 func (r *seedRun) bootError(err error) error {
 	if _, isBug := errors.AsType[*sim.Failure](err); isBug {
-		return &cli.StatusError{Status: exitBrokerBug,
+		return &cli.StatusError{Status: cli.ExitBrokerBug,
 			Err: fmt.Errorf("seed %d: this is a bug in Odradek: %w", r.seed, err)}
 	}
 	if len(r.settings) > 0 {

@@ -21,7 +21,7 @@ func seedWith(o *serveOptions) *seedRun {
 
 func TestBugAtBootIsNoUsageError(t *testing.T) {
 	r := seedWith(&serveOptions{settings: []string{"num.partitions=2"}})
-	for want, err := range map[int]error{exitBrokerBug: &sim.Failure{}, cli.ExitUsage: io.EOF} {
+	for want, err := range map[int]error{cli.ExitBrokerBug: &sim.Failure{}, cli.ExitUsage: io.EOF} {
 		if status := clierr.Report(io.Discard, "", r.bootError(err)); status != want {
 			t.Errorf("%v: exit status %d, want %d", err, status, want)
 		}

@@ -22,13 +22,12 @@ import (
 // Exit statuses in addition to those of package cli.
 const (
 	exitInconclusive = 3
-	exitBrokerBug    = 4
 )
 
 var exitStatuses = map[apprun.Verdict]int{
 	apprun.Fail:         cli.ExitFailed,
 	apprun.Inconclusive: exitInconclusive,
-	apprun.BrokerBug:    exitBrokerBug,
+	apprun.BrokerBug:    cli.ExitBrokerBug,
 }
 
 // severities decides between seeds that run at once.
