@@ -181,6 +181,20 @@ func TestNodeStopsInAClusterOfRelease05(t *testing.T) {
 	}
 }
 
+func TestNodeStopsIfOneOfRelease05ReturnedWhileItWasDown(t *testing.T) {
+	c := newMixedCluster(t, allOn("0.5"))
+	c.shutDown(4)
+	c.agree(3, 1, 2, 3, 5) // the log of node 5 lists node 4 as fenced
+	c.shutDown(5)
+	c.restartAs("0.6", 1, 2, 3)
+	c.start(4)
+	c.agree(3, 1, 2, 3, 4)
+
+	c.release[5] = ""
+	c.node[5].Start()
+	c.expectStop(5)
+}
+
 func TestRollingUpgradeFromRelease06(t *testing.T) {
 	c := newMixedCluster(t, allOn("0.6"))
 	for _, id := range nodeIDs(1, 2, 3, 4, 5) {

@@ -39,7 +39,7 @@ func (m *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 			m.Image = image.Empty()
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)
-			m.checkReleasesIfNew()
+			m.checkCurrentReleases()
 			m.World.Loop.Spawn("await kraft.version", m.awaitDynamicQuorum)
 			m.World.Loop.Spawn("register as a controller", m.controllerRegistrationLoop)
 			return nil

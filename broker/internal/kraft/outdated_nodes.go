@@ -24,7 +24,7 @@ import (
 // A node that runs Odradek 0.5 or earlier is outdated, and must not run beside this release:
 //
 //	a starting node         stops before it writes to its metadata log, if that log lists one
-//	a node without a log    stops as soon as it has joined and knows the other nodes
+//	a node that has joined  checks again, because its log may have been empty or behind
 //	the active controller   fences an outdated broker until it registers again
 //
 // A registration does not tell 0.5 from 0.6, and remains if all nodes are stopped for an upgrade.
@@ -61,15 +61,18 @@ func (m *Manager) checkLoggedReleases(t *task.Task, l *log.Log, img *image.Image
 	return m.checkReleases(t, img)
 }
 
-// checkReleasesIfNew stops a node that has joined with an empty metadata log, if another node is
-// outdated. It does not wait, because a broker that has registered must start its heartbeats.
-func (m *Manager) checkReleasesIfNew() {
-	img := m.metadataLoader.image
-	if m.metadataLoader.endAtStartup > 0 || len(controller.EarlierNodes(img, m.Node.NodeID)) == 0 {
+// checkCurrentReleases stops a node that has joined, if the committed metadata lists an outdated
+// node. It does not wait, because a broker that has registered must start its heartbeats.
+func (m *Manager) checkCurrentReleases() {
+	loader := m.metadataLoader
+	if len(controller.EarlierNodes(loader.image, m.Node.NodeID)) == 0 {
 		return
 	}
 	m.World.Loop.Spawn("check the nodes' releases", func(t *task.Task) {
-		if err := m.checkReleases(t, img); err != nil {
+		for !m.hasLoadedCommitted() && !m.Stopping {
+			_ = loader.advanced.Wait(t, t.Now().Plus(retryBackoff), "the current registrations")
+		}
+		if err := m.checkReleases(t, loader.image); err != nil {
 			m.Abort(err)
 		}
 	})

@@ -78,7 +78,7 @@ func (m *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := m.registerWithEpoch(t, m.registration(listeners)); err != nil {
 		return err
 	}
-	m.checkReleasesIfNew()
+	m.checkCurrentReleases()
 	return m.checkMetadata() // a Kafka controller has not checked the tiered topics
 }
 
