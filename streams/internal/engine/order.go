@@ -130,7 +130,7 @@ func (e *Engine) setOrdered(ordered bool) {
 	case e.config.ArrivalOrder:
 	case !ordered && matters:
 		e.logger.Warn("repartitioned records are processed in arrival order while an instance has " +
-			"Config.ArrivalOrder, so joins can miss rows and records can be late")
+			"release 0.4 or Config.ArrivalOrder, so joins can miss rows and records can be late")
 	case ordered && !e.group.ordered && len(e.layout.loops) > 0:
 		e.logger.Warn("tasks wait for their own output to keep time order, which limits throughput; "+
 			"if they lag, call Stream.ArrivalOrder, or see Topology.PreferOrder",
