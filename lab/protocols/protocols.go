@@ -22,7 +22,8 @@ type Protocol struct {
 type Variant struct {
 	// Name selects the variant. It has up to 40 ASCII letters, digits, dots, hyphens and underscores,
 	// and starts with a letter or a digit. Names joined by "+" apply their variants in that order,
-	// after all of their bases. If two set the same rule, the later one wins.
+	// after all of their bases, and each only once. If two set the same rule, the one that is applied
+	// later wins.
 	Name string
 	// Summary is an optional line for the lists of variants.
 	Summary string
